@@ -16,7 +16,7 @@ PARAMETERS = {
     "id": "draft-answer",
 }
 DAYS = "from=2026-12-20&to=2027-01-04"  # when the stores were written
-PERIODS = [DAYS, f"{DAYS}&counting=team"]
+PERIOD = f"{DAYS}&counting=team&incoming=1"  # the last release needs these for the page's figures
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {
     "/api/conversations": [
@@ -27,11 +27,11 @@ QUERIES = {
     "/api/letter-defaults": ["mailbox=trade"],
     "/api/notifications": ["", "grouped=1"],
     "/api/numbers": [DAYS],
-    "/api/numbers/conversations": [f"{one}&figure={name}" for one in PERIODS for name in FIGURES],
-    "/api/numbers/groups": [f"{one}&by={by}" for one in PERIODS for by in ("agent", "channel")],
+    "/api/numbers/conversations": [f"{PERIOD}&figure={name}" for name in FIGURES],
+    "/api/numbers/groups": [f"{PERIOD}&by={by}" for by in ("agent", "channel")],
     "/api/numbers/now": ["", "counting=team"],
-    "/api/numbers/overview": [*PERIODS, f"{DAYS}&counting=team&incoming=1"],
-    "/api/ratings": PERIODS,
+    "/api/numbers/overview": [PERIOD],
+    "/api/ratings": [PERIOD],
     "/api/search": ["q=Leuchte", "q=blue"],
 }
 # They describe the answering node, or need a secret link or an id.

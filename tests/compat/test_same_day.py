@@ -8,10 +8,10 @@ import pytest
 from tests.compat.day import day_on
 from tests.compat.differences import differences
 from tests.compat.intended import upgraded_response
-from tests.compat.reads import DAYS, released_reads
+from tests.compat.reads import DAYS, PERIOD, released_reads
 from tests.support.client import eventually
 from tests.support.processes import ROOT
-from tests.support.releases import LAST, V0_5, unpack
+from tests.support.releases import LAST, unpack
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -167,25 +167,16 @@ async def test_every_change_and_read_gives_the_same_values(tmp_path):
     await compare(LAST, tmp_path, play)
 
 
-@pytest.mark.parametrize(
-    ("release", "paths"),
-    [
-        (V0_5, [f"/api/numbers?{DAYS}", f"/api/numbers/overview?{DAYS}"]),
-        (LAST, [f"/api/numbers/overview?{DAYS}&counting=team"]),
-    ],
-    ids=["default", "team"],
-)
-async def test_a_bots_handover_gives_the_same_figures(tmp_path, release, paths):
-    """Only 0.6 counted it as an answer without `counting`, so those figures must equal 0.5's."""
-
+async def test_a_bots_handover_gives_the_same_figures(tmp_path):
     async def play(day):
         await day.write("ada", "Where is my parcel?")
         await day.answer("bot", "ada", "I will fetch a colleague.")
         await day.act("bot", "ada", "give", to="anna")
         await day.answer("anna", "ada", "In Rome.")
         day.wait(60)
-        reads = {path: await day.ask("root", path) for path in paths}
-        assert {one["data"]["total"]["answers"] for one in reads.values()} == {1}
-        return reads
+        path = f"/api/numbers/overview?{PERIOD}"
+        figures = await day.ask("root", path)
+        assert figures["data"]["total"]["answers"] == 1
+        return {path: figures}
 
-    await compare(release, tmp_path, play)
+    await compare(LAST, tmp_path, play)

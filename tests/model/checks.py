@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from tests.model.driver import View
-from tests.model.record import Record
+from tests.model.record import BOT, Record
 
-PROMPT_MS = 120_000
 TYPING_MS = 4_000  # pages repeat the typing event at this interval
 
 
@@ -68,27 +67,42 @@ def check_timer(
 
 
 def count(
-    records: Mapping[str, Record], views: Mapping[str, View], now_ms: int, agent: str | None
+    records: Mapping[str, Record],
+    views: Mapping[str, View],
+    junk: Collection[tuple[str, int]],
+    now_ms: int,
+    agent: str | None,
 ) -> dict[str, int | None]:
     """Count the figures of one agent ("" for unassigned), or the total."""
 
     def is_counted(name: str | None) -> bool:
         return agent is None or agent == (name or "")
 
-    answered, ongoing, ratings, waiting, unanswered = [], [], [], 0, 0
+    def is_credited(name: str | None) -> bool:
+        return name != BOT if agent is None else is_counted(name)
+
+    answered, ongoing, ratings, conversations = [], [], [], set()
+    waiting = unanswered = helped = 0
     for customer, record in records.items():
-        for wait in record.counted_waits():
-            is_imported = record.was_dormant(wait.since_ms)
-            if wait.answer and not is_imported and is_counted(wait.answer.author):
-                answered.append((customer, record.waited_ms(wait.since_ms, wait.ended_ms)))
-            unanswered += wait.closed_as == "done" and is_counted(wait.closed_by)
-        if is_counted(views[customer].assignee):
-            waiting += record.is_waiting
-            if record.since_ms and not record.was_dormant(record.since_ms):
-                ongoing.append(record.waited_ms(record.since_ms, now_ms))
-        ratings += [rating.kind for rating in record.ratings if is_counted(rating.agent)]
-    helped = sum(wait.closed_as == "helped" for one in records.values() for wait in one.waits)
-    durations = sorted([ms for _, ms in answered] + ongoing)
+        is_assigned = is_counted(views[customer].assignee)
+        waiting += is_assigned and record.is_waiting
+        if record.is_blocked:
+            continue
+        for wait in record.waits:
+            if (customer, wait.ended_ms) in junk:
+                continue
+            if wait.answer and is_credited(wait.answer.author):
+                conversations.add(customer)
+                if not record.was_dormant(wait.since_ms):
+                    answered.append(record.waited_ms(wait.since_ms, wait.ended_ms))
+            is_owed = wait.closed_as == "done" and not record.is_follow_up(wait)
+            unanswered += is_owed and is_credited(wait.closed_by)
+            helped += wait.closed_as == "helped"
+        if is_assigned and record.since_ms and not record.was_dormant(record.since_ms):
+            ongoing += filter(None, [record.waited_ms(record.since_ms, now_ms)])
+        standing = (one for one in record.ratings if (customer, one.at_ms) not in junk)
+        ratings += [rating.kind for rating in standing if is_credited(rating.agent)]
+    durations = sorted(answered + ongoing)
 
     def quantile(share: float) -> int | None:
         return durations[math.ceil(share * len(durations)) - 1] if durations else None
@@ -98,13 +112,11 @@ def count(
         "unanswered": unanswered,
         "helped": helped if is_counted(None) else 0,
         "answers": len(answered),
-        "conversations": len({customer for customer, _ in answered}),
+        "conversations": len(conversations),
         "good": ratings.count("good"),
         "bad": ratings.count("bad"),
         "median_ms": quantile(0.5),
         "p90_ms": quantile(0.9),
-        "prompt": sum(ms <= PROMPT_MS for _, ms in answered),
-        "late": sum(ms > PROMPT_MS for ms in durations),
     }
 
 

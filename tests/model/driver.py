@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from tests.chat.two_nodes import SECRET, Node
 from tests.features.importing.afterwards.old_tool import history, move_in
+from tests.features.statistics.periods import read_report
 from tests.model.record import BOT
 from tests.store.stores import change_rules
 from tests.support.client import DESK
@@ -42,6 +43,7 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy.retention import retention_job
 from zmqchat.features.self_service import queries as self_service
 from zmqchat.features.statistics import report as statistics
+from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.outbound.event_sender import Backlog, EventReader
 from zmqchat.outbound.mail.mailer import Mailer
@@ -81,7 +83,7 @@ from zmqchat.store.messages import (
     scheduled_lists,
     scheduled_review,
 )
-from zmqchat.store.models import EndedWaitTable, fetch_rows
+from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound import answer_mails, channel_answers, event_queue
 from zmqchat.web.api.desk import CaseActionRequest
@@ -571,7 +573,15 @@ class Driver:
         items = self._read(bell.list_items, self._node.settings.teams.viewer_for(user))
         return {item.entry for item in items if not item.read}
 
+    def junk_times(self) -> set[tuple[str, int]]:
+        """Return the customer and time of each ended wait and rating that counts as junk."""
+        times = set()
+        for source in sources.ended_waits(), sources.ratings():
+            query = source.query.select(ConversationTable.customer, source.timestamp)
+            times.update(self._read(fetch_rows, query.where(source.is_junk)))
+        return times
+
     def statistics(self, agent: str | None = None) -> statistics.StatisticsReport:
         today = datetime.datetime.fromtimestamp(self.now_ms / 1000, datetime.UTC).date()
         days = days_between(START.date(), today, zoneinfo.ZoneInfo("UTC"))
-        return self._read(statistics.read, days, self.now_ms, ReportScope(agent=agent))
+        return self._read(read_report, days, self.now_ms, ReportScope(agent=agent))

@@ -639,6 +639,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     @event(1, by=people, customer=customers)
     def close_as_spam(self, by, customer):
         self.product.act(by, customer, "Close", reason=ClosingReason.SPAM)
+        self.records[customer].was_closed_as_spam = True
         self.records[customer].close(self.now_ms, by, needs_none=True)
 
     # Matters that move to the other conversation.
@@ -799,10 +800,17 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if self.product.has_work("snooze"):
             return  # the statistics follow with this job, within a second
         report = self.product.statistics()
-        checks.check_statistics(report, checks.count(self.records, views, self.now_ms, None), None)
+        junk = self._accept_junk()
+        total = checks.count(self.records, views, junk, self.now_ms, None)
+        checks.check_statistics(report, total, None)
         for agent in (*self.staff, BOT, ""):
-            expected = checks.count(self.records, views, self.now_ms, agent)
+            expected = checks.count(self.records, views, junk, self.now_ms, agent)
             checks.check_agent_row(report, expected, agent)
+
+    def _accept_junk(self) -> set[tuple[str, int]]:
+        """The model does not know where a spam topic ends; test_junk.py checks that."""
+        has_spam = any(record.was_closed_as_spam for record in self.records.values())
+        return self.product.junk_times() if has_spam else set()
 
     def _check_after_set_back(self, customer: str, view: View) -> None:
         """In doubt, the product may queue a customer. The figures are then inexact."""
@@ -818,7 +826,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if self.was_set_back:
             raise NothingToDo
         self.run_job("snooze")
-        expected = checks.count(self.records, self.product.views(), self.now_ms, agent)
+        views, junk = self.product.views(), self._accept_junk()
+        expected = checks.count(self.records, views, junk, self.now_ms, agent)
         checks.check_statistics(self.product.statistics(agent), expected, agent)
 
     def _check_was_read(self, record: Record, seen_seq: int) -> None:

@@ -97,6 +97,7 @@ class Record:
     is_blocked: bool = False
     is_blocked_as_spam: bool = False  # the last closing was Spam, and made the block
     spam_ms: int = 0  # the time of that closing, whose entry retention deletes
+    was_closed_as_spam: bool = False  # at any time
     is_rated: bool = False  # a further rating replaces the last one
     topic_ms: int = 0  # the start of the current topic
     previous_topic_ms: int = 0
@@ -158,17 +159,8 @@ class Record:
         return {one for one in self.restarts if one.since_ms == since_ms and one.at_ms <= until_ms}
 
     def waited_ms(self, since_ms: int, until_ms: int) -> int:
-        starts = (one.at_ms for one in self._restarts_of(since_ms, until_ms) if not one.is_owed)
+        starts = (one.at_ms for one in self._restarts_of(since_ms, until_ms))
         return until_ms - max(starts, default=since_ms)
-
-    def counted_waits(self) -> list[Wait]:
-        """Leave out each answer of a bot after which the customer was queued for a person."""
-        replaced = []
-        for restart in self.restarts:
-            same = (wait for wait in self.waits if wait.since_ms == restart.since_ms)
-            earlier = [wait for wait in same if wait.ended_ms < restart.at_ms]
-            replaced += earlier[-1:] if restart.is_owed else []
-        return [wait for wait in self.waits if wait not in replaced]
 
     def is_follow_up(self, wait: Wait) -> bool:
         """Whether only the team's own organising had queued the customer."""

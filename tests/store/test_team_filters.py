@@ -6,13 +6,13 @@ import zoneinfo
 import pytest
 
 from tests.features.search.searching import add_customer, index, index_customers, search_of
+from tests.features.statistics.periods import read_report
 from tests.store.outbound.queued_events import ALL, ANNA, clock, kinds
 from tests.store.stores import draft, opened, store_draft
 from tests.store.transfers import SALES, transfer
 from zmqchat.features.search import candidates as search_candidates
 from zmqchat.features.search import customers as customer_search
 from zmqchat.features.search import messages as search
-from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import Rating
 from zmqchat.store.cases import cases
@@ -56,7 +56,7 @@ async def test_ratings_and_unanswered_waits_are_counted_by_team(db):
             await store.write(cases.act, customer, Close(ANNA))
             await store.write(cases.rate, customer, Rating.GOOD, "")
         for teams, count in ((None, 3), (["sales"], 1), ([], 0)):
-            report = await store.read(statistics.read, days, now_ms(), ReportScope(teams))
+            report = await store.read(read_report, days, now_ms(), ReportScope(teams))
             assert (report.total.good, report.unanswered) == (count, count)
 
 

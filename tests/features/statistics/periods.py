@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import datetime
 import statistics
 import zoneinfo
@@ -9,7 +10,7 @@ import zoneinfo
 from tests.support.waiting import NOBODY_HERE
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.sections.support import Hours
-from zmqchat.features.statistics import listing
+from zmqchat.features.statistics import listing, report
 from zmqchat.features.statistics.facts import Period
 from zmqchat.features.statistics.listing import Selection
 from zmqchat.features.statistics.sources import UNFILTERED, days_between
@@ -22,6 +23,12 @@ def make_period(first, last, zone, now, hours=SHOP_HOURS):
     days = days_between(*map(datetime.date.fromisoformat, (first, last)), time_zone)
     open_times = SiteOpenTimes(lambda site: hours.get(site, Hours()))
     return Period(days, time_zone, now, UNFILTERED, open_times, NOBODY_HERE.rules)
+
+
+def read_report(database, days, now, scope=UNFILTERED):
+    """Read what ``/api/numbers`` returns for a shop without opening hours."""
+    period = make_period(str(days.first), str(days.last), "UTC", now, hours={})
+    return report.read(database, dataclasses.replace(period, days=days, scope=scope))
 
 
 async def list_all(store, period, selection):

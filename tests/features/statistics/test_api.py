@@ -51,7 +51,7 @@ async def test_a_visitor_of_a_site_is_counted_there(tmp_path: Path) -> None:
         text = io.StringIO(saved.body.decode("utf-8-sig"))
         total = next(csv.DictReader(text, delimiter=";"))
         assert (total["by"], total["answers"]) == ("total", "1")
-        assert "," in total["median_s"]
+        assert "," in total["usual_wait_s"]
         for client in (zoe, anna):
             await client.close()
 
@@ -72,9 +72,10 @@ async def test_reports_respect_teams_and_the_per_agent_switch(tmp_path: Path) ->
 
         file = (await request(here, "root", "/api/numbers?format=csv&separator=tab")).body
         assert file.startswith(b"\xff\xfeb\0y\0\t\0")
-        *_, row = csv.DictReader(io.StringIO(file.decode("utf-16")), delimiter="\t")
-        assert (row["name"], row["bad"], row["topics_done"]) == ("'=退货", "2", "2")
-        assert row["median_s"].isdigit()
+        rows = csv.DictReader(io.StringIO(file.decode("utf-16")), delimiter="\t")
+        (row,) = (one for one in rows if one["by"] == "label")
+        assert (row["name"], row["bad"]) == ("'=退货", "2")
+        assert row["usual_wait_s"].isdigit()
 
         for user, teams in ("lea", ["sales"]), ("root", ["sales", "support"]):
             rows = await call(here, user, "/api/numbers/groups?by=team")

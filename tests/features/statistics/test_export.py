@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import dataclasses
 import io
+import re
 
 import pytest
 
@@ -45,13 +46,8 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
         now = ms("2026-12-14") + (9 * 60 + 10) * MINUTE_MS
         await store_draft(store, draft("shop:3", "!", agent="anna"))
 
-        default = make_period("2026-12-12", "2026-12-14", "UTC", now)
-        total = (await store.read(overview.read, default)).total
-        assert (total.answers, total.usual_wait_ms, total.bad) == (3, 0, 1)
-
-        period = dataclasses.replace(default, counting="team")
+        period = make_period("2026-12-12", "2026-12-14", "UTC", now)
         figures = await store.read(export.read, period)
-        extended = await store.read(export.read, dataclasses.replace(period, with_incoming=True))
         await assert_lists_match(store, period, figures.overview.total)
         for by in "agent", "site":
             for row in await store.read(overview.read_groups, period, by):
@@ -66,24 +62,25 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
     assert {"answers": 2, "bad": 1}.items() <= rows["bot", "'=Robo"].items()
     assert rows["previous", "2026-12-05 – 2026-12-07 09:10"]["usual_wait"] is None
     assert rows["hour", "Saturday 00:00"]["conversations_with_question"] == 3
-    assert list(rows["day", "2026-12-12"])[-1] == "conversations_with_question"
-    assert to_rows(extended)["day", "2026-12-12"]["incoming_conversations"] == 3
+    assert rows["day", "2026-12-12"]["incoming_conversations"] == 3
     assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
 
 
 async def test_export_reads_each_week_once_and_builds_each_query_once(db):
     async def list_statements(first):
         asked.clear()
-        await store.read(export.read, make_period(first, "2024-12-31", "UTC", ms("2026-12-12")))
-        return [sql for sql in asked if " BETWEEN " in sql]
+        await store.read(export.read, make_period(first, "2024-12-31", "UTC", ms("2024-12-31")))
+        outlasting = re.compile(r"start. <")  # these look beyond the period
+        return [sql for sql in asked if " BETWEEN " in sql and not outlasting.search(sql)]
 
     async with opened(db) as store:
         asked = []
         store._database.query_hooks.append(lambda event: asked.append(event.sql))
         for first, weeks in ("2024-12-25", 1), ("2024-12-04", 4):
             statements = await list_statements(first)
-            assert len(statements) == 2 * 5 * weeks  # two periods, and five kinds of facts
-            assert len(set(map(id, statements))) == 2 * 5
+            # Two periods, each with five kinds of facts per week, and one query for junk.
+            assert len(statements) == 2 * (5 * weeks + 1)
+            assert len(set(map(id, statements))) == 2 * (5 + 1)
 
 
 async def test_the_edges_of_a_period(db):
@@ -92,7 +89,7 @@ async def test_the_edges_of_a_period(db):
 
         async def read(day, lag_days=0):
             period = make_period(day, day, "UTC", now)
-            period = dataclasses.replace(period, counting="team", lag_days=lag_days)
+            period = dataclasses.replace(period, lag_days=lag_days)
             return await store.read(overview.read, period)
 
         for customer in "shop:1", "shop:2":
@@ -114,7 +111,7 @@ async def test_the_export_respects_teams_and_the_per_agent_switch(tmp_path):
     async with two_teams(tmp_path) as here:
 
         async def read_answers(user, by):
-            file = (await request(here, user, "/api/numbers?format=csv&counting=team")).body
+            file = (await request(here, user, "/api/numbers?format=csv")).body
             rows = csv.DictReader(io.StringIO(file.decode("utf-8-sig")))
             return [row["answers"] for row in rows if row["by"] == by]
 
@@ -125,10 +122,6 @@ async def test_the_export_respects_teams_and_the_per_agent_switch(tmp_path):
         assert await read_answers("lea", "total") == ["1"]
         await configure(here, "desk/-", agent_statistics=False)
         assert await read_answers("root", "agent") == []
-        for path in "?counting=team", "/overview?counting=people", "/overview?incoming=1":
-            response = await request(here, "root", f"/api/numbers{path}")
-            assert response.code == 400
-            assert b"counting" in response.body
 
 
 async def test_a_comparison_counts_questions_that_outlasted_its_cutoff(db):
@@ -140,8 +133,6 @@ async def test_a_comparison_counts_questions_that_outlasted_its_cutoff(db):
         await store_draft(store, draft("answered", "!", agent="anna"))
         await store_draft(store, draft("too-late", "?"))
         period = make_period("2026-12-07", "2026-12-07", "UTC", ms("2026-12-14") + 10 * MINUTE_MS)
-        period = dataclasses.replace(period, counting="team", lag_days=7)
-        assert (await store.read(overview.read, period)).busy_hours[0][0].conversations == 0
-        period.with_incoming = True
+        period = dataclasses.replace(period, lag_days=7)
         total = (await store.read(overview.read, period)).total
         assert (total.incoming, total.conversations) == (2, 0)

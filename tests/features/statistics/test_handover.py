@@ -1,4 +1,4 @@
-"""After a bot's handover, programs count one wait from the question, and the page two."""
+"""After a bot's handover, its answer stays in its row, and the team's wait begins."""
 
 from __future__ import annotations
 
@@ -25,22 +25,22 @@ CUSTOMER = "shop:1"
 ROBO = Author("robo", "Robo")
 ACTIONS = {"urgent": MarkUrgent(ROBO), "done": Close(Author("anna", "Anna"))}
 
-# Steps, one per minute -> the minutes that each answer took, for programs and for the team.
+# Steps, one per minute -> the minutes that each answer took for a person.
 STORIES = {
-    "ask robo done": ({"robo": 1}, {}),
-    "ask robo give anna done": ({"anna": 3}, {"anna": 1}),
-    "ask robo urgent anna done": ({"anna": 3}, {"anna": 1}),
-    "ask robo give done": ({}, {}),
-    "ask robo give robo done": ({"robo": 3}, {}),
-    "ask robo give robo give anna done": ({"anna": 5}, {"anna": 1}),
-    "ask robo ask robo give anna done": ({"robo": 1, "anna": 3}, {"anna": 1}),
-    "ask anna urgent robo give ben done": ({"anna": 1, "ben": 3}, {"anna": 1, "ben": 1}),
+    "ask robo done": {},
+    "ask robo give anna done": {"anna": 1},
+    "ask robo urgent anna done": {"anna": 1},
+    "ask robo give done": {},
+    "ask robo give robo done": {},
+    "ask robo give robo give anna done": {"anna": 1},
+    "ask robo ask robo give anna done": {"anna": 1},
+    "ask anna urgent robo give ben done": {"anna": 1, "ben": 1},
 }
 
 
 @contextlib.asynccontextmanager
 async def played(db, story):
-    """Yield the store, and the day as programs and as the page count it."""
+    """Yield the store, and the day of the story."""
     now = ms(DAY)
     async with opened(db, clock=lambda: now) as store:
         await store.write(accounts.save_customer, *ROBO)
@@ -56,41 +56,33 @@ async def played(db, story):
                 await store_draft(store, draft(CUSTOMER, "text", agent=agent))
             now += MINUTE_MS
         period = make_period(DAY, DAY, "UTC", now, hours={})
-        yield store, period, dataclasses.replace(period, counting="team")
+        yield store, period
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("story", STORIES)
 async def test_answers(db, story):
-    for_programs, for_team = STORIES[story]
-    async with played(db, story) as (store, default, team):
-        for period, expected in (default, for_programs), (team, for_team):
-            rows = await list_all(store, period, Selection("wait"))
-            assert {row.agent: row.waited_ms / MINUTE_MS for row in rows} == expected
-            total = (await store.read(overview.read, period)).total
-            assert total.answers == len(expected)
-            await assert_lists_match(store, period, total)
+    expected = STORIES[story]
+    async with played(db, story) as (store, period):
+        rows = await list_all(store, period, Selection("wait"))
+        assert {row.agent: row.waited_ms / MINUTE_MS for row in rows} == expected
+        total = (await store.read(overview.read, period)).total
+        await assert_lists_match(store, period, total)
 
-        numbers = await store.read(report.read, default.days, default.now_ms)
-        assert {row.name: row.median_ms / MINUTE_MS for row in numbers.agents} == for_programs
-        assert numbers.total.answers == len(for_programs)
+        numbers = await store.read(report.read, period)
+        people = [row for row in numbers.agents if row.answers and not row.is_bot]
+        assert {row.name: row.median_ms / MINUTE_MS for row in people} == expected
+        assert numbers.total.answers == total.answers == len(expected)
 
-        only_bot = ReportScope(agent="robo")
-        numbers = await store.read(report.read, default.days, default.now_ms, only_bot)
-        assert numbers.topics.done == int("robo" in for_programs)
-        page = await store.read(overview.read, dataclasses.replace(team, scope=only_bot))
-        assert page.total.answers == story.count("robo")
+        only_bot = dataclasses.replace(period, scope=ReportScope(agent="robo"))
+        assert (await store.read(report.read, only_bot)).total.answers == story.count("robo")
 
 
 async def test_a_customer_who_still_waits(db):
-    async with played(db, "ask robo give") as (store, default, team):
-        numbers = await store.read(report.read, default.days, default.now_ms)
+    async with played(db, "ask robo give") as (store, period):
+        numbers = await store.read(report.read, period)
         assert numbers.total.answers == 0
-        assert numbers.longest_ms == numbers.median_ms == 3 * MINUTE_MS
-
-        context = QueueContext(store.deadline_rules, {}, frozenset(), default.now_ms)
+        context = QueueContext(store.deadline_rules, {}, frozenset(), period.now_ms)
         queue = await store.read(read_queue, context)
-        for period, minutes in (default, 3), (team, 1):
-            total = (await store.read(overview.read, period)).total
-            (row,) = (await store.read(listing.read_overdue, period, queue, 0, 1)).rows
-            assert total.usual_wait_ms == row.waited_ms == minutes * MINUTE_MS
+        (row,) = (await store.read(listing.read_overdue, period, queue, 0, 1)).rows
+        assert numbers.longest_ms == numbers.median_ms == row.waited_ms == MINUTE_MS

@@ -45,34 +45,32 @@ class Day:
         await self.act(customer, Close(ANNA))
         await self.store.write(cases.rate, customer, Rating.BAD, "")
 
-    def period(self, counting="team", **changes):
+    def period(self, **changes):
         period = make_period(DAY, DAY, "UTC", self.now + 1000)
-        return dataclasses.replace(period, counting=counting, **changes)
+        return dataclasses.replace(period, **changes)
 
     async def count(self, **changes):
         """Return the answers, the bad ratings and the omitted conversations."""
         period = self.period(**changes)
         found = await self.store.read(overview.read, period)
         await assert_lists_match(self.store, period, found.total)
-        page = await self.store.read(ratings.read, period.days, period.scope, 0, 9, period.counting)
+        page = await self.store.read(ratings.read, period.days, period.scope, 0, 9)
         assert page.bad == len(page.ratings) == found.total.bad
         return found.total.answers, found.total.bad, found.omitted_junk
 
 
-async def test_a_blocked_customer_is_left_out_only_for_the_team(db):
+async def test_a_blocked_customer_is_left_out(db):
     day = Day()
     async with opened(db, clock=lambda: day.now) as day.store:
         for customer in "ann", "rude", "rude":
             await day.serve(customer)
-        before = await day.store.read(report.read, day.period().days, day.now)
         await day.act("rude", Block(ANNA))
         assert await day.count() == (1, 1, 1)
-        assert await day.count(counting="all") == (3, 3, 0)
-        assert await day.store.read(report.read, day.period().days, day.now) == before
+        assert (await day.store.read(report.read, day.period())).total.answers == 1
         assert await day.count(scope=ReportScope(agent="ben")) == (0, 0, 0)
         assert not (await day.store.read(overview.read, day.period(lag_days=7))).omitted_junk
 
-        figures = await day.store.read(export.read, day.period(with_incoming=True))
+        figures = await day.store.read(export.read, day.period())
         assert figures.overview.total.incoming == 1
         for language, line in (
             ("", ["junk", 1]),
@@ -136,12 +134,11 @@ async def test_a_disabled_agent_is_not_junk(db):
         assert await day.count() == (1, 1, 0)
 
 
-async def test_the_list_of_ratings_omits_junk_on_request(tmp_path):
+async def test_the_list_of_ratings_omits_junk(tmp_path):
     async with admin_node(tmp_path) as admin:
         day = Day()
         day.store = admin.store
         await day.serve("rude")
         await day.act("rude", Block(ANNA))
-        for query, expected in ("", (1, 0)), ("counting=team", (0, 1)):
-            page = data_of(await ask(f"{admin.url}/api/ratings?{query}", admin.person))
-            assert (page["bad"], page["omittedJunk"]) == expected
+        page = data_of(await ask(f"{admin.url}/api/ratings", admin.person))
+        assert (page["bad"], page["omittedJunk"]) == (0, 1)

@@ -31,12 +31,11 @@ async def test_figures_agree_with_their_lists_and_with_the_report(db):
             await store_draft(store, draft(customer, "?"))
             await store.write(labels.apply, customer, chosen, [])
 
-        # Without opening hours, the figures are those that the database computes for the report.
         plain = make_period(first, last, zone, now, hours={})
-        expected, found = await store.read(report.read, plain.days, now), {}
+        expected, found = await store.read(report.read, plain), {}
         result = await store.read(overview.read, plain)
         assert result.total.unanswered == expected.unanswered > 0
-        assert result.total.within_target == expected.total.prompt  # both are two minutes
+        assert result.total.within_target == expected.total.prompt
         for by in "label", "agent", "team", "site":
             found[f"{by}s"] = await store.read(overview.read_groups, plain, by)
         for table, rows in (found | {"days": result.days}).items():
@@ -99,7 +98,7 @@ async def test_a_wait_over_the_weekend_counts_the_hours_of_its_site(db):
         assert (closed.conversation, closed.agent) == ("shop:2", "ben")
 
         hours = dict.fromkeys(("shop", "forum"), SHOP_HOURS["shop"])
-        period = make_period("2026-12-14", "2026-12-14", "Asia/Kolkata", now, hours)
+        period = make_period("2026-12-11", "2026-12-14", "Asia/Kolkata", now, hours)
         friday = (await store.read(overview.read, period)).busy_hours[4]
         assert [one.conversations for one in friday] == [0] * 21 + [3, 0, 0]
         assert [hour for hour, one in enumerate(friday) if one.is_open] == list(range(14, 23))

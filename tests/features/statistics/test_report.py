@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from tests.features.statistics.history import NAMES, SITES, SPANS, Event, simulate
+from tests.features.statistics.periods import read_report
 from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from zmqchat.errors import Refused
 from zmqchat.features.labels import queries as labels
@@ -132,7 +133,7 @@ async def test_statistics_match_history_in_any_range_and_time_zone(
         for first, last, zone in SPANS:
             dates = [datetime.date.fromisoformat(date) for date in (first, last)]
             days = days_between(dates[0], dates[1], zoneinfo.ZoneInfo(zone))
-            found = await store.read(statistics.read, days, now)
+            found = await store.read(read_report, days, now)
             assert len(found.days) == (dates[1] - dates[0]).days + 1
             expected = expected_statistics(events, first, last, zone)
             assert expected["total"], "the span has something to count"
@@ -221,8 +222,8 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
         await store_draft(store, draft("u1", "one more question"))
         now += 900_000
 
-        report = await store.read(statistics.read, days, now)
-        assert report.total == statistics.Figures("", 1, 2, 1, 2, 200_000, 900_000, 1, 1)
+        report = await store.read(read_report, days, now)
+        assert report.total == statistics.Figures("", 1, 2, 1, 1, 200_000, 900_000, 1, 1, False)
         assert report.days[0].p90_ms == 900_000
         assert [(row.name, row.median_ms, row.good, row.bad) for row in report.labels] == [
             ("Tax", 4000, 1, 1),
@@ -230,8 +231,8 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
             ("", 900_000, 0, 0),
         ]
         for scope, wait_ms in (ReportScope(label=late), 200_000), (ReportScope(agent="ben"), 4000):
-            report = await store.read(statistics.read, days, now, scope)
+            report = await store.read(read_report, days, now, scope)
             assert (report.p90_ms, report.waiting, report.topics.done) == (wait_ms, 0, 1)
         for offset, comment in enumerate(["about anna", "about ben"]):
-            page = await store.read(read_ratings, days, ReportScope(label=tax), offset, 1, "all")
+            page = await store.read(read_ratings, days, ReportScope(label=tax), offset, 1)
             assert (page.good, page.bad, [row.msg for row in page.ratings]) == (1, 1, [comment])

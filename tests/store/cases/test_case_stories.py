@@ -7,6 +7,7 @@ import zoneinfo
 import msgspec
 import pytest
 
+from tests.features.statistics.periods import read_report
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
 from tests.support.waiting import waiting_cases
@@ -15,7 +16,6 @@ from zmqchat.errors import Refused
 from zmqchat.features.assignment import queries as assignment
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy, purge
-from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import accounts, bots
@@ -359,7 +359,7 @@ async def test_statistics_of_snoozed_and_closed_waits(db, is_older_node):
     async def read(**scope):
         if is_older_node:
             db.run("UPDATE ended_wait SET reason = NULL")
-        report = await shop.store.read(statistics.read, DAY, shop.now_ms, ReportScope(**scope))
+        report = await shop.store.read(read_report, DAY, shop.now_ms, ReportScope(**scope))
         return report.unanswered, report.waiting, report.longest_ms, report.p90_ms
 
     async with open_shop(db) as shop:

@@ -3,10 +3,10 @@
 import datetime
 import zoneinfo
 
+from tests.features.statistics.periods import read_report
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
 from tests.support.waiting import list_unassigned
-from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import days_between
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import Role, iso_time
@@ -45,5 +45,5 @@ async def test_answered_conversation_waits_from_the_handover(db):
         await store_draft(store, draft("u1", "hello", agent="ben"))
         day = datetime.date(1970, 1, 1)
         days = days_between(day, day, zoneinfo.ZoneInfo("UTC"))
-        numbers = await store.read(statistics.read, days, now)
+        numbers = await store.read(read_report, days, now)
         assert (numbers.waiting, numbers.median_ms, numbers.p90_ms) == (0, 1000, 3000)

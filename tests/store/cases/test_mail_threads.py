@@ -8,12 +8,12 @@ import zoneinfo
 import pytest
 from msgspec.structs import replace
 
+from tests.features.statistics.periods import read_report
 from tests.store.stores import change_rules, draft, one_batch, opened, send, store_draft
 from tests.support.waiting import waiting_cases
 from zmqchat.errors import Refused
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
-from zmqchat.features.statistics import report
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import ClosingReason
 from zmqchat.protocol.channels import ReplyRoute
@@ -324,6 +324,6 @@ async def test_statistics_count_each_matter_once_from_its_first_mail(db):
             await desk.answer(name)
         day = datetime.date(1970, 1, 1)
         days = days_between(day, day, zoneinfo.ZoneInfo("UTC"))
-        found = await desk.store.read(report.read, days, desk.now_ms, ReportScope(channel="email"))
+        found = await desk.store.read(read_report, days, desk.now_ms, ReportScope(channel="email"))
         assert (found.total.answers, found.unanswered, found.waiting) == (2, 1, 1)
         assert (found.total.median_ms, found.total.p90_ms) == (99, 100)

@@ -11,6 +11,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import case_entries, cases, wait_marks
 from zmqchat.store.cases.case_events import Snooze, SnoozeDue, Unsnooze
 from zmqchat.store.cases.case_state import Author
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
 from zmqchat.store.queue import reader
 from zmqchat.store.queue.deadlines import with_deadlines
@@ -97,7 +98,7 @@ async def test_one_deadline(db, story):
         await play(store, clock, "answer:100 due:101")
         query = EndedWaitTable.select(EndedWaitTable.since, EndedWaitTable.ended_at)
         waits = await store.read(fetch_rows, query.order_by(EndedWaitTable.id))
-        marks = await store.read(wait_marks.read_since, 100 * HOUR)
+        marks = WaitClock(await store.read(wait_marks.read, [IDA]))
         assert [marks.start(IDA, *wait) / HOUR for wait in waits] == starts
         assert marks.target_start(store.deadline_rules, IDA, *waits[-1]) / HOUR + TARGET == deadline
 

@@ -31,13 +31,8 @@ OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}
 SEARCHES = {"postSearch", "postSetAside", "postConversationSearch", "postLinkCandidates"}
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
-MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
+MISSING_ARGUMENT |= {"getLetterDefaults None"}
 MISSING_ARGUMENT |= {f"getNumbers?separator={one} None" for one in ("%2C", "%3B", "tab")}
-MISSING_ARGUMENT |= {
-    "getListing?incoming=1 None",
-    "getGroups?incoming=1 None",
-    "getOverview?incoming=1 None",
-}
 
 
 def bodies_for(operation, user):

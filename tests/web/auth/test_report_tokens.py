@@ -111,21 +111,16 @@ def list_queries(operation):
         "separator": [";", "tab"],
         "format": ["csv"],
         "by": get_args(Grouping),
-        "counting": ["all"],
         "language": ["de"],
         "lag": [1],
-        "incoming": [1],
     }
     options = [{name: value} for name in operation.query for value in values[name]]
     forms = [one for one in options if one.keys() & {"format", "by"}]
-    if "counting" in operation.query:  # where there is a format, only CSV counts for the team
-        forms += [form | {"counting": "team"} for form in forms or [{}]]
     pairs = itertools.product([{}, *forms], [{}, *options])
     queries = (form | option for form, option in pairs)
     return {
         urlencode(one)
         for one in queries
-        if "incoming" not in one or one.get("counting") == "team"
         if "format" in one or not one.keys() & {"separator", "language"}
     }
 

@@ -66,8 +66,6 @@ class ExportTable:
 
     def rows(self, figures: PageFigures) -> Iterator[list[object]]:
         headings = self._headings(has_hours=figures.overview.has_hours)
-        if figures.overview.total.incoming is not None:
-            headings["incoming_conversations"] = self._t("metric.incoming")
         yield list(headings.values() if self._is_translated else headings)
         for record in self._records(figures):
             yield [record.get(column) for column in headings]
@@ -93,6 +91,7 @@ class ExportTable:
             "bad": t("figures.bad"),
             "solved_by_article": t("metric.helped"),
             "conversations_with_question": t("busy.about"),
+            "incoming_conversations": t("metric.incoming"),
         }
 
     def _records(self, figures: PageFigures) -> Iterator[dict[str, object]]:

@@ -1,7 +1,6 @@
 """Reads the waits and ratings of a period, one by one.
 
-The figures of the statistics page count these *facts*, and its lists show them, so the two agree.
-`report` aggregates in the database instead, which does not know the opening hours.
+All figures count these *facts*, and the lists show them, so the page, the API and the file agree.
 """
 
 from __future__ import annotations
@@ -10,10 +9,12 @@ import dataclasses
 import datetime
 import enum
 import itertools
+import math
 import zoneinfo
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal
 
+import msgspec
 from peewee import JOIN, SQL, Case, fn
 
 from zmqchat.config.open_time import SiteOpenTimes
@@ -23,6 +24,7 @@ from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSou
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.slow_work import stop_if_abandoned
@@ -37,7 +39,6 @@ from zmqchat.store.models import (
 from zmqchat.store.models.desk import WaitMarkTable
 
 Grouping = Literal["label", "agent", "team", "site", "channel"]
-Counting = Literal["all", "team"]  # the page asks for "team"
 
 _DAYS_PER_QUERY = 7  # limits the rows in memory
 _LOOKAHEAD_DAYS = 90  # limits the search for waits that outlasted a period
@@ -60,7 +61,7 @@ QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
 
 
-class Fact(NamedTuple):
+class Fact(msgspec.Struct, gc=False):
     """A wait or a rating."""
 
     kind: FactKind
@@ -75,7 +76,8 @@ class Fact(NamedTuple):
     team: str | None
     has_bot: bool  # its agent is a bot
     is_timed: bool = True  # false if the question was imported before it had an answer
-    is_junk: bool = False  # only read for the counting "team"
+    is_junk: bool = False
+    has_marks: bool = False  # its conversation has a `WaitMark`
     target_since: int | None = None  # when its target began to run; by default, ``since``
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
 
@@ -104,15 +106,11 @@ class Period:
     scope: ReportScope
     open_times: SiteOpenTimes
     deadlines: DeadlineRules
-    counting: Counting = "all"
     lag_days: int = 0  # count only up to this time of day, that many days ago
-    with_incoming: bool = False  # also completes the busy hours; needs the counting "team"
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
     def counts(self, fact: Fact, by: Grouping | None = None) -> bool:
-        """Whether a fact is part of the figures. For the team, a bot's work has only its row."""
-        if self.counting == "all":
-            return True
+        """Whether a fact is part of the figures. A bot's work counts only in its own row."""
         if fact.is_junk:
             return False
         if fact.kind is FactKind.WAITING:
@@ -121,10 +119,8 @@ class Period:
         return not fact.has_bot or by == "agent" or self.scope.agent is not None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
-        if fact.is_junk or not (fact.is_timed or self.with_incoming):
-            return False
         is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
-        return fact.kind in QUESTIONS and (is_asked_here or self.counting == "all")
+        return is_asked_here and fact.kind in QUESTIONS and not fact.is_junk
 
     def cutoff_ms(self) -> float:
         now = datetime.datetime.fromtimestamp(self.now_ms / 1000, self.zone)
@@ -158,36 +154,31 @@ def read(
 ) -> Iterator[Fact]:
     """Yield the facts of these kinds. They have their labels only if ``by`` is "label"."""
     stored = _read_stored(database, period, kinds, by, began_before)
-    if period.lag_days:
-        cutoff_ms = period.cutoff_ms()
-        stored = (fact for fact in stored if fact.at <= cutoff_ms)
-    if period.counting == "all":
-        yield from stored
-        return
-    clock = wait_marks.read_since(database, period.days.boundaries[0])
-    for fact in stored:
-        if fact.kind in RATINGS:
-            yield fact
-            continue
-        wait = (fact.customer, fact.stored_since, fact.at)
-        target_since = clock.target_start(period.deadlines, *wait)
-        yield fact._replace(since=clock.start(*wait), target_since=target_since)
+    cutoff_ms = period.cutoff_ms() if period.lag_days else math.inf
+    for batch in stored:
+        marked = {fact.customer for fact in batch if fact.has_marks}
+        clock = WaitClock(wait_marks.read(database, marked))
+        for fact in batch:
+            if fact.has_marks and fact.kind in QUESTIONS:
+                wait = (fact.customer, fact.stored_since, fact.at)
+                fact.since = clock.start(*wait)
+                fact.target_since = clock.target_start(period.deadlines, *wait)
+            if fact.at <= cutoff_ms:
+                yield fact
 
 
 def read_outlasting(
     database: Database, period: Period, by: Grouping | None = None
 ) -> Iterator[Fact]:
     """Yield the waits that began in a period but outlasted it."""
-    end_ms = period.days.boundaries[-1]
-    if period.with_incoming:  # a question before the cutoff counts, whenever it was answered
-        end_ms = min(end_ms, round(period.cutoff_ms()) + 1)
-        period = dataclasses.replace(period, lag_days=0)
-    if period.counting == "all" or not period.days.boundaries[0] < end_ms <= period.cutoff_ms():
+    # A question before the cutoff counts, whenever it was answered.
+    end_ms = min(period.days.boundaries[-1], round(period.cutoff_ms()) + 1)
+    if not period.days.boundaries[0] < end_ms <= period.now_ms:
         return
     count = min(_LOOKAHEAD_DAYS, (period.now_ms - end_ms) // sources.DAY_MS + 2)
     first = datetime.datetime.fromtimestamp(end_ms // 1000, period.zone).date()
     days = sources.days_between(first, first + datetime.timedelta(count - 1), period.zone)
-    later = dataclasses.replace(period, days=days)
+    later = dataclasses.replace(period, days=days, lag_days=0)
     for fact in read(database, later, QUESTIONS, by, end_ms):
         if period.is_in_busy_hours(fact) and fact.since < end_ms <= fact.at:
             yield fact
@@ -195,8 +186,6 @@ def read_outlasting(
 
 def find_unanswered_junk(database: Database, period: Period) -> set[int]:
     """Return the conversations with an unanswered wait that is junk. Most of these are no facts."""
-    if period.counting == "all":
-        return set()
     source = sources.ended_waits()
     query = source.select(period.scope, period.days).select(ConversationTable.id)
     if period.lag_days:
@@ -207,9 +196,7 @@ def find_unanswered_junk(database: Database, period: Period) -> set[int]:
 
 
 def _may_begin_before(since: Any, ms: int) -> Any:
-    mark = WaitMarkTable
-    marks = mark.select(mark.id).where(mark.conversation == ConversationTable.id, mark.start < ms)
-    return (since < ms) | fn.EXISTS(marks)
+    return (since < ms) | wait_marks.has_any(WaitMarkTable.start < ms)
 
 
 def _read_stored(
@@ -218,15 +205,12 @@ def _read_stored(
     kinds: Collection[FactKind],
     by: Grouping | None,
     began_before: int | None,
-) -> Iterator[Fact]:
+) -> Iterator[list[Fact]]:
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
-    with_untimed = period.counting == "team"
-    answers, ratings = sources.ended_waits(with_untimed=with_untimed), sources.ratings()
+    answers, ratings = sources.ended_waits(), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
-    was_owed = ~wait_marks.is_follow_up() if period.counting == "team" else SQL("1 = 1")
+    was_owed = ~wait_marks.is_follow_up()
     is_answered = fn.COALESCE(wait.agent, "") != ""
-    if period.counting == "all":
-        is_answered &= ~wait_marks.is_handed_over()
     past = {
         FactKind.ANSWERED: (answers, wait.id, wait.since, is_answered),
         FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, was_owed),
@@ -243,13 +227,13 @@ def _read_stored(
             read_between = _prepare_range(query, source.timestamp)
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
-                yield from _to_facts(fact_kind, read_between(database, start, end - 1))
+                yield _to_facts(fact_kind, read_between(database, start, end - 1))
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
-        since = sources.question_time() if with_untimed else sources.asked_at()
+        since = sources.question_time()
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
             query = _select(source, period, by, ConversationTable.id, since)
             facts = _to_facts(FactKind.WAITING, fetch_rows(database, query))
-            yield from (fact for fact in facts if fact.since is not None)
+            yield [fact for fact in facts if fact.since is not None]
 
 
 def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
@@ -259,15 +243,15 @@ def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
     return PreparedQuery(between)
 
 
-def _to_facts(kind: FactKind, rows: Iterable[tuple[Any, ...]]) -> Iterable[Fact]:
+def _to_facts(kind: FactKind, rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
     """Merge the rows of `_select`, which repeats a fact for each of its labels."""
     found: dict[int, Fact] = {}
-    for row_id, *columns, label in rows:
-        fact = found.get(row_id) or Fact(kind, row_id, *columns)
+    for row_id, since, *columns, label in rows:
+        if row_id not in found:
+            found[row_id] = Fact(kind, row_id, since, since, *columns)
         if label is not None:
-            fact = fact._replace(labels=(*fact.labels, str(label)))
-        found[row_id] = fact
-    return found.values()
+            found[row_id].labels += (str(label),)
+    return list(found.values())
 
 
 def _select(
@@ -282,7 +266,6 @@ def _select(
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
     return query.select(
         row_id,
-        wait_marks.restarted_since(since, source.timestamp),
         since,
         source.timestamp,
         *conversation,
@@ -291,6 +274,7 @@ def _select(
         ConversationTable.team,
         fn.EXISTS(bots),
         source.is_timed,
-        source.is_junk if period.counting == "team" else SQL("0"),
+        source.is_junk,
+        wait_marks.has_any(),
         TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

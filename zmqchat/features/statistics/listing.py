@@ -23,7 +23,6 @@ from zmqchat.features.statistics.facts import (
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import wait_marks
-from zmqchat.store.cases.case_state import MarkKind
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
@@ -133,11 +132,7 @@ def read_overdue(
     table = ConversationTable
     query = table.select(table.customer, table.id).where(table.customer.in_(names))
     ids = dict(fetch_rows(database, query))
-    marks = wait_marks.read(database, names)
-    if period.counting == "all":  # as in `wait_marks.restarted_since`
-        for name, own in marks.items():
-            marks[name] = [mark for mark in own if mark.kind is MarkKind.FOLLOW_UP]
-    clock = WaitClock(marks)
+    clock = WaitClock(wait_marks.read(database, names))
     page = [
         Fact(
             FactKind.WAITING,

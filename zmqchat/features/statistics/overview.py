@@ -7,6 +7,7 @@ import bisect
 import collections
 import copy
 import dataclasses
+import math
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -31,13 +32,14 @@ class Summary(msgspec.Struct, rename="camel"):
     conversations: int  # conversations with at least one answer
     unanswered: int  # waits that ended without an answer, because the case was closed
     usual_wait_ms: int | None  # the median wait in opening hours, including ongoing waits
+    p90_wait_ms: int | None  # the shortest of these waits that 90% did not exceed
     good: int  # the number of good ratings
     bad: int
     helped: int  # waits that ended because the customer said that an article helped
     answers: int  # without those to imported questions, which have no target
     within_target: int  # the answers that came within their channel's target
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
-    incoming: int | None = None  # conversations in which a wait began; needs `incoming=1`
+    incoming: int | None = None  # conversations in which a wait began; null for a group
 
 
 class BusyHour(msgspec.Struct, rename="camel"):
@@ -57,7 +59,7 @@ class Overview(msgspec.Struct, rename="camel"):
     per_agent: bool  # false if per-agent statistics are disabled
     has_sites: bool  # whether any of the waits or ratings belongs to a site
     is_cut_off: bool  # whether `lag` left out the end of the period
-    omitted_junk: int  # the conversations that `counting=team` left out as junk
+    omitted_junk: int  # the conversations that were left out as junk
 
 
 class _MeasuredFact(NamedTuple):
@@ -98,6 +100,7 @@ class _Tally:
             conversations=len(set(self._answered)),
             unanswered=counts[FactKind.UNANSWERED],
             usual_wait_ms=waits[(len(waits) - 1) // 2] if waits else None,
+            p90_wait_ms=waits[math.ceil(0.9 * len(waits)) - 1] if waits else None,
             good=counts[FactKind.GOOD],
             bad=counts[FactKind.BAD],
             helped=counts[FactKind.HELPED],
@@ -110,9 +113,8 @@ class _Tally:
 class _PeriodTally(_Tally):
     """Also counts the conversations that came in, whenever and however their waits ended."""
 
-    def __init__(self, period: Period) -> None:
+    def __init__(self) -> None:
         super().__init__()
-        self._with_incoming = period.with_incoming
         self._incoming = array.array("q")
 
     def add_question(self, fact: Fact) -> None:
@@ -120,7 +122,7 @@ class _PeriodTally(_Tally):
 
     def summarize(self, key: str, name: str) -> Summary:
         summary = super().summarize(key, name)
-        summary.incoming = len(set(self._incoming)) if self._with_incoming else None
+        summary.incoming = len(set(self._incoming))
         return summary
 
 
@@ -130,7 +132,7 @@ class DayTallies:
     def __init__(self, period: Period, step: int) -> None:
         self._dates = period.days.dates()
         self._starts = period.days.boundaries[:-1:step]
-        self._tallies = [_PeriodTally(period) for _ in self._starts]
+        self._tallies = [_PeriodTally() for _ in self._starts]
 
     def add(self, measured: _MeasuredFact) -> None:
         self._get_tally(measured.fact.at).add(measured)
@@ -184,7 +186,7 @@ def read(
 ) -> Overview:
     """Return the overview. ``groups`` and ``weeks`` count the same facts, without another read."""
     groups = groups or {}
-    total, days, has_sites = _PeriodTally(period), DayTallies(period, step), False
+    total, days, has_sites = _PeriodTally(), DayTallies(period, step), False
     by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
     tallies: list[_Tally | DayTallies | GroupTallies] = [*by_time, *groups.values()]
     # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
@@ -194,9 +196,8 @@ def read(
 
     def add_question(fact: Fact) -> None:
         asked[period.hour_of_week(fact.since)].add(fact.conversation)
-        if period.with_incoming:
-            for tally in by_time:
-                tally.add_question(fact)
+        for tally in by_time:
+            tally.add_question(fact)
 
     for fact in facts.read(database, period, by="label" if "label" in groups else None):
         if fact.is_junk:

@@ -6,7 +6,6 @@ import msgspec
 from peewee import JOIN, SQL, Case, fn
 
 from zmqchat.features.statistics import sources
-from zmqchat.features.statistics.facts import Counting
 from zmqchat.features.statistics.sources import DayRange, ReportScope
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import iso_time
@@ -34,21 +33,16 @@ class RatingPage(msgspec.Struct, rename="camel"):
     good: int
     bad: int
     ratings: list[ListedRating]
-    omitted_junk: int  # the ratings that `counting=team` left out as junk
+    omitted_junk: int  # the ratings that were left out as junk
 
 
 def read(
-    database: Database,
-    days: DayRange,
-    scope: ReportScope,
-    offset: int,
-    limit: int,
-    counting: Counting,
+    database: Database, days: DayRange, scope: ReportScope, offset: int, limit: int
 ) -> RatingPage:
     """List the bad ratings and then the good ones, each newest first."""
     entry, source = CaseEntryTable, sources.ratings()
     query = source.select(scope, days)
-    kind = Case(None, [(source.is_junk, _JUNK)], entry.kind) if counting == "team" else entry.kind
+    kind = Case(None, [(source.is_junk, _JUNK)], entry.kind)
     by_kind = query.select(kind.alias("bucket"), fn.COUNT(entry.id)).group_by(SQL("bucket"))
     counts = dict(fetch_rows(database, by_kind))
     if omitted := counts.get(_JUNK, 0):

@@ -9,7 +9,6 @@ from peewee import fn
 
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics.sources import ReportScope
-from zmqchat.store.cases.wait_marks import is_handed_over
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import (
     ConversationTable,
@@ -63,7 +62,7 @@ def _is_answered_by(agent: str) -> Any:
     during = wait.ended_at.between(topic.started_at, fn.COALESCE(topic.ended_at, wait.ended_at))
     by_agent = fn.COALESCE(wait.agent, "") == agent  # COALESCE avoids the index on agent
     answers = wait.select().where(wait.conversation == topic.conversation, during, by_agent)
-    return fn.EXISTS(answers.where(~is_handed_over()))
+    return fn.EXISTS(answers)
 
 
 def _count_by_label(database: Database, topics: Any) -> dict[int, int]:

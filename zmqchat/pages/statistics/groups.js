@@ -23,7 +23,7 @@ import {
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
-import { fetchFigures, ReportView } from "./requests.js";
+import { fetchData, ReportView } from "./requests.js";
 
 const METRICS = [CONVERSATIONS, USUAL_WAIT, WITHIN_TARGET, UNANSWERED, SATISFACTION];
 const GROUPINGS = /** @type {const} */ ({
@@ -87,7 +87,7 @@ function select(chosen) {
  */
 async function load(signal) {
   const query = { ...report.filters, by: grouping };
-  return { report, by: grouping, rows: await fetchFigures("/api/numbers/groups", query, signal) };
+  return { report, by: grouping, rows: await fetchData("/api/numbers/groups", query, signal) };
 }
 
 /** @param {Table} table */

@@ -67,7 +67,7 @@ export class RatingList {
    * @returns {Promise<RatingPage>}
    */
   async #load(filters, signal) {
-    const query = { ...filters, offset: this.#offset, limit: PAGE_SIZE, counting: "team" };
+    const query = { ...filters, offset: this.#offset, limit: PAGE_SIZE };
     return { filters, ...(await fetchData("/api/ratings", query, signal)) };
   }
 

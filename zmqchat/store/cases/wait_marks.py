@@ -14,7 +14,6 @@ from peewee import Case, fn
 
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, MarkKind, WaitMark
-from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -23,7 +22,6 @@ from zmqchat.store.models import (
     ConversationTable,
     EndedWaitTable,
     MessageTable,
-    fetch_rows,
 )
 from zmqchat.store.models.desk import WaitMarkTable
 
@@ -51,19 +49,8 @@ def read(database: Database, customers: Iterable[str]) -> dict[str, list[WaitMar
 
 @PreparedQuery
 def _select_named(customers: list[str]) -> Any:
-    return _select_marks(ConversationTable.customer.in_(customers))
-
-
-def read_since(database: Database, first_ms: int) -> WaitClock:
-    """Return a clock for the current waits, and for those that have ended since a time."""
-    table = ConversationTable
-    is_changed = (table.updated_at + 0 >= first_ms) | (table.case_version >= first_ms)
-    return WaitClock(_group(fetch_rows(database, _select_marks(is_changed | ~table.is_done))))
-
-
-def _select_marks(where: Any) -> Any:
     query = WaitMarkTable.select(ConversationTable.customer, *_COLUMNS).join(ConversationTable)
-    return query.where(where)
+    return query.where(ConversationTable.customer.in_(customers))
 
 
 def _group(rows: Iterable[tuple[Any, ...]]) -> dict[str, list[WaitMark]]:
@@ -123,38 +110,14 @@ def _select(*columns: Any) -> Any:
     return WaitMarkTable.select(*columns).where(WaitMarkTable.conversation == ConversationTable.id)
 
 
+def has_any(condition: Any = True) -> Any:
+    """Match conversations that have a mark that meets the condition."""
+    return fn.EXISTS(_select(WaitMarkTable.id).where(condition))
+
+
 def is_marked() -> Any:
     """Match waiting cases that have got a mark during their wait."""
-    mark = WaitMarkTable
-    return fn.EXISTS(_select(mark.id).where(mark.at >= ConversationTable.waiting_since))
-
-
-def restarted_since(since: Any, at: Any) -> Any:
-    """Return a wait's start for programs. Unlike in `WaitClock`, only a follow-up moves it."""
-    mark = WaitMarkTable
-    is_restart = mark.kind == str(MarkKind.FOLLOW_UP)
-    latest = _select(fn.MAX(mark.start)).where(is_restart, mark.since == since, mark.at <= at)
-    return fn.COALESCE(latest, since)
-
-
-def is_handed_over() -> Any:
-    """Match rows of `EndedWaitTable` that a bot answered, and that were queued again for a person.
-
-    For programs, such an answer ends no wait: the next wait has the same start, and replaces it.
-    """
-    mark = WaitMarkTable
-    wait = EndedWaitTable
-    other = EndedWaitTable.alias()
-    # Several waits can share a start, and a mark concerns only the last one before it.
-    between = other.select(other.id).where(
-        other.conversation == wait.conversation,
-        other.since == wait.since,
-        (other.ended_at + 0).between(wait.ended_at + 1, mark.at - 1),  # "+ 0" avoids its index
-    )
-    restarts = _select(mark.id).where(
-        mark.kind == str(MarkKind.RESTART), mark.since == wait.since, mark.at > wait.ended_at
-    )
-    return fn.EXISTS(restarts.where(~fn.EXISTS(between)))
+    return has_any(WaitMarkTable.at >= ConversationTable.waiting_since)
 
 
 def is_follow_up() -> Any:

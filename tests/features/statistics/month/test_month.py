@@ -71,9 +71,7 @@ class Report:
         self.shop = shop
         first_day = local(first).date()
         last_day = local(last).date()
-        self.query = (
-            f"counting=team&incoming=1&zone={count.ZONE.key}&from={first_day}&to={last_day}"
-        )
+        self.query = f"zone={count.ZONE.key}&from={first_day}&to={last_day}"
         self.query += "".join(f"&{by}={key}" for by, key in filters.items())
         selected = [
             fact
