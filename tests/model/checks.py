@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import statistics
 from collections.abc import Collection, Mapping
 
 from tests.model.driver import View
@@ -104,9 +105,6 @@ def count(
         ratings += [rating.kind for rating in standing if is_credited(rating.agent)]
     durations = sorted(answered + ongoing)
 
-    def quantile(share: float) -> int | None:
-        return durations[math.ceil(share * len(durations)) - 1] if durations else None
-
     return {
         "waiting": waiting,
         "unanswered": unanswered,
@@ -115,8 +113,8 @@ def count(
         "conversations": len(conversations),
         "good": ratings.count("good"),
         "bad": ratings.count("bad"),
-        "median_ms": quantile(0.5),
-        "p90_ms": quantile(0.9),
+        "median_ms": int(statistics.median(durations)) if durations else None,
+        "p90_ms": durations[math.ceil(0.9 * len(durations)) - 1] if durations else None,
     }
 
 

@@ -51,5 +51,8 @@ async def assert_lists_match(store, period, summary, by=None):
     times = [row.waited_ms for row in waits]
     assert times == sorted(times, reverse=True)
     assert len({(row.conversation, row.time) for row in waits}) == len(waits)
-    assert (statistics.median_low(times) if times else None) == summary.usual_wait_ms
+    assert (int(statistics.median(times)) if times else None) == summary.usual_wait_ms
+    judged = await list_all(store, period, Selection("target", by, summary.key if by else ""))
+    expected = [True] * summary.missed_target + [False] * summary.within_target
+    assert [row.is_late for row in judged] == expected
     assert [row.rating for row in ratings] == ["bad"] * summary.bad + ["good"] * summary.good

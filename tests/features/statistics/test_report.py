@@ -8,6 +8,7 @@ import datetime
 import math
 import random
 import zoneinfo
+from statistics import median
 from typing import Any
 
 import pytest
@@ -88,7 +89,7 @@ def expected_statistics(events: list[Event], first: str, last: str, zone: str) -
     now = events[-1].at + 1000
     so_far = [now - at for at in since.values() if first <= day(now) <= last]
     times = sorted([wait[1] for wait in answers] + so_far)
-    ranked = [times[math.ceil(len(times) * part) - 1] if times else None for part in (0.5, 0.9)]
+    ranked = [int(median(times)), times[math.ceil(len(times) * 0.9) - 1]] if times else [None, None]
     found = {
         table: {key: (len(row[0]), *row[1:]) for key, row in rows.items()}
         for table, rows in tables.items()
@@ -223,10 +224,10 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
         now += 900_000
 
         report = await store.read(read_report, days, now)
-        assert report.total == statistics.Figures("", 1, 2, 1, 1, 200_000, 900_000, 1, 1, False)
+        assert report.total == statistics.Figures("", 1, 2, 1, 2, 200_000, 900_000, 1, 1, False)
         assert report.days[0].p90_ms == 900_000
         assert [(row.name, row.median_ms, row.good, row.bad) for row in report.labels] == [
-            ("Tax", 4000, 1, 1),
+            ("Tax", 102_000, 1, 1),
             ("Late", 200_000, 0, 1),
             ("", 900_000, 0, 0),
         ]

@@ -46,4 +46,4 @@ async def test_answered_conversation_waits_from_the_handover(db):
         day = datetime.date(1970, 1, 1)
         days = days_between(day, day, zoneinfo.ZoneInfo("UTC"))
         numbers = await store.read(read_report, days, now)
-        assert (numbers.waiting, numbers.median_ms, numbers.p90_ms) == (0, 1000, 3000)
+        assert (numbers.waiting, numbers.median_ms, numbers.p90_ms) == (0, 2000, 3000)

@@ -92,6 +92,7 @@ class ExportTable:
             "solved_by_article": t("metric.helped"),
             "conversations_with_question": t("busy.about"),
             "incoming_conversations": t("metric.incoming"),
+            "missed_target": t("figures.missed_target"),
         }
 
     def _records(self, figures: PageFigures) -> Iterator[dict[str, object]]:
@@ -126,12 +127,13 @@ class ExportTable:
             "bad": summary.bad,
             "solved_by_article": summary.helped,
             "incoming_conversations": summary.incoming,
+            "missed_target": summary.missed_target,
         }
         if summary.usual_wait_ms is not None:
             cells["usual_wait_s"] = self._variant.format_seconds(summary.usual_wait_ms / 1000)
             cells["usual_wait"] = self._duration(_divide(summary.usual_wait_ms, 1000))
-        if summary.answers:
-            cells["within_target_percent"] = 100 * summary.within_target // summary.answers
+        if judged := summary.within_target + summary.missed_target:
+            cells["within_target_percent"] = 100 * summary.within_target // judged
         ratings = summary.good + summary.bad
         if ratings >= _RATINGS_FOR_PERCENTAGE:
             cells["happy_percent"] = _divide(100 * summary.good, ratings)

@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any, Literal
 
 import msgspec
-from peewee import JOIN, SQL, Case, fn
+from peewee import JOIN, SQL, Case, Value, fn
 
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.targets import DeadlineRules
@@ -23,7 +23,8 @@ from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases import case_history, topics, wait_marks
+from zmqchat.store.cases.thanks import may_be_thanks
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -52,13 +53,16 @@ class FactKind(enum.IntEnum):
     WAITING = enum.auto()
     UNANSWERED = enum.auto()
     HELPED = enum.auto()
+    OTHER_END = enum.auto()  # a bot ended the wait, or no answer was owed; counts only if late
     GOOD = enum.auto()
     BAD = enum.auto()
 
 
 TIMED = frozenset({FactKind.ANSWERED, FactKind.WAITING})  # these make up the usual wait
 QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
+WITH_TARGET = TIMED | {FactKind.UNANSWERED, FactKind.OTHER_END}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
+_KINDS = {int(kind): kind for kind in FactKind}
 
 
 class Fact(msgspec.Struct, gc=False):
@@ -77,7 +81,9 @@ class Fact(msgspec.Struct, gc=False):
     has_bot: bool  # its agent is a bot
     is_timed: bool = True  # false if the question was imported before it had an answer
     is_junk: bool = False
+    snoozed_at: int | None = None  # of a running wait that is snoozed now
     has_marks: bool = False  # its conversation has a `WaitMark`
+    is_thanks: bool = False  # a running wait that has only thanks
     target_since: int | None = None  # when its target began to run; by default, ``since``
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
 
@@ -91,6 +97,8 @@ class Fact(msgspec.Struct, gc=False):
             return ("",)
         if by == "label":
             return self.labels or ("",)
+        if by == "agent" and self.kind is FactKind.HELPED:
+            return ()
         if by == "channel":
             return (get_customer_channel(self.customer),)
         return (getattr(self, by) or "",)
@@ -109,14 +117,21 @@ class Period:
     lag_days: int = 0  # count only up to this time of day, that many days ago
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
-    def counts(self, fact: Fact, by: Grouping | None = None) -> bool:
-        """Whether a fact is part of the figures. A bot's work counts only in its own row."""
+    def as_counted(self, fact: Fact, by: Grouping | None = None) -> Fact | None:
+        """Return a fact as it counts in the figures, or None if it is not part of them.
+
+        A bot's work counts only in its own row, but it does not undo a target that the team missed.
+        """
         if fact.is_junk:
-            return False
+            return None
         if fact.kind is FactKind.WAITING:
             # Before opening, it would look like an instant answer.
-            return fact.is_timed and self.waited_ms(fact) > 0
-        return not fact.has_bot or by == "agent" or self.scope.agent is not None
+            return fact if fact.is_timed and self.waited_ms(fact) > 0 else None
+        if fact.has_bot and by != "agent" and self.scope.agent is None:
+            if fact.kind not in WITH_TARGET:
+                return None
+            fact = msgspec.structs.replace(fact, kind=FactKind.OTHER_END)
+        return fact if fact.kind is not FactKind.OTHER_END or self.is_late(fact) else None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
         is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
@@ -131,10 +146,11 @@ class Period:
         return self.open_times[site].between(fact.since, fact.at)
 
     def is_late(self, fact: Fact) -> bool:
-        """Whether an answer came after its target. Past reply windows are not stored."""
-        is_answer = fact.kind is FactKind.ANSWERED and bool(fact.is_timed)
-        since = fact.target_since or fact.since
-        return is_answer and fact.at > self.deadlines.deadline(fact.customer, since)
+        """Whether a wait has missed its target. Past reply windows are not stored."""
+        if fact.kind not in WITH_TARGET or not fact.is_timed or fact.is_thanks:
+            return False
+        deadline = self.deadlines.deadline(fact.customer, fact.target_since or fact.since)
+        return (fact.snoozed_at or fact.at) > deadline
 
     def hour_of_week(self, ms: int) -> tuple[int, int]:
         """Return the local weekday, with 0 for Monday, and the hour."""
@@ -159,7 +175,7 @@ def read(
         marked = {fact.customer for fact in batch if fact.has_marks}
         clock = WaitClock(wait_marks.read(database, marked))
         for fact in batch:
-            if fact.has_marks and fact.kind in QUESTIONS:
+            if fact.has_marks and fact.kind not in RATINGS:
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
                 fact.target_since = clock.target_start(period.deadlines, *wait)
@@ -209,11 +225,10 @@ def _read_stored(
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
     answers, ratings = sources.ended_waits(), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
-    was_owed = ~wait_marks.is_follow_up()
     is_answered = fn.COALESCE(wait.agent, "") != ""
     past = {
         FactKind.ANSWERED: (answers, wait.id, wait.since, is_answered),
-        FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, was_owed),
+        FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),
         FactKind.BAD: (ratings, entry.id, entry.create_time, kind == str(Rating.BAD)),
@@ -221,19 +236,35 @@ def _read_stored(
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for fact_kind, (source, row_id, since, condition) in past.items():
         if fact_kind in kinds:
-            query = _select(source, period, by, row_id, since).where(condition)
+            query = _select(source, period, by, fact_kind, row_id, since).where(condition)
             if began_before is not None:
                 query = query.where(_may_begin_before(since, began_before))
             read_between = _prepare_range(query, source.timestamp)
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
-                yield _to_facts(fact_kind, read_between(database, start, end - 1))
+                yield _to_facts(read_between(database, start, end - 1))
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
-        since = sources.question_time()
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
-            query = _select(source, period, by, ConversationTable.id, since)
-            facts = _to_facts(FactKind.WAITING, fetch_rows(database, query))
-            yield [fact for fact in facts if fact.since is not None]
+            yield _read_running(database, source, period, by)
+
+
+def _read_running(
+    database: Database, source: ReportSource, period: Period, by: Grouping | None
+) -> list[Fact]:
+    row_id = ConversationTable.id
+    query = _select(source, period, by, FactKind.WAITING, row_id, sources.question_time())
+    running = [fact for fact in _to_facts(fetch_rows(database, query)) if fact.since is not None]
+    # The last message rules out thanks for most waits, without a query for each.
+    last_texts = source.select(period.scope).select(row_id, sources.last_customer_text())
+    texts = dict(fetch_rows(database, last_texts))
+    for fact in running:
+        text = texts.get(fact.id)
+        if text is None or may_be_thanks(text):
+            row = topics.find_conversation(database, fact.customer)
+            fact.is_thanks = row is not None and case_history.is_only_thanks(
+                database, row, fact.since
+            )
+    return running
 
 
 def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
@@ -243,19 +274,24 @@ def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
     return PreparedQuery(between)
 
 
-def _to_facts(kind: FactKind, rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
+def _to_facts(rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
     """Merge the rows of `_select`, which repeats a fact for each of its labels."""
     found: dict[int, Fact] = {}
-    for row_id, since, *columns, label in rows:
+    for kind, row_id, since, *columns, label in rows:
         if row_id not in found:
-            found[row_id] = Fact(kind, row_id, since, since, *columns)
+            found[row_id] = Fact(_KINDS[kind], row_id, since, since, *columns)
         if label is not None:
             found[row_id].labels += (str(label),)
     return list(found.values())
 
 
 def _select(
-    source: ReportSource, period: Period, by: Grouping | None, row_id: Any, since: Any
+    source: ReportSource,
+    period: Period,
+    by: Grouping | None,
+    kind: FactKind,
+    row_id: Any,
+    since: Any,
 ) -> Any:
     scope = period.scope
     query = source.select(scope)
@@ -264,7 +300,11 @@ def _select(
     agent = source.agent if scope.per_agent else SQL("NULL")
     conversation = ConversationTable.id, ConversationTable.customer
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
+    kind_column: Any = Value(int(kind))
+    if kind is FactKind.UNANSWERED:
+        kind_column = Case(None, [(wait_marks.is_follow_up(), int(FactKind.OTHER_END))], int(kind))
     return query.select(
+        kind_column,
         row_id,
         since,
         source.timestamp,
@@ -275,6 +315,7 @@ def _select(
         fn.EXISTS(bots),
         source.is_timed,
         source.is_junk,
+        source.snoozed_at,
         wait_marks.has_any(),
         TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

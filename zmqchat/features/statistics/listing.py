@@ -15,6 +15,7 @@ from zmqchat.features.statistics.facts import (
     QUESTIONS,
     RATINGS,
     TIMED,
+    WITH_TARGET,
     Fact,
     FactKind,
     Grouping,
@@ -41,7 +42,7 @@ _KINDS: dict[Figure, frozenset[FactKind]] = {
     "wait": TIMED,
     "ratings": RATINGS,
     "busy": QUESTIONS,
-    "target": frozenset({FactKind.ANSWERED}),
+    "target": WITH_TARGET,
 }
 _RATING_NAMES = {FactKind.GOOD: "good", FactKind.BAD: "bad"}
 
@@ -64,10 +65,10 @@ class ListedConversation(msgspec.Struct, rename="camel"):
     msg: str  # the start of the question, or of the rating's comment
     agent: str | None  # null if there is none, or if per-agent statistics are disabled
     agent_name: str | None
-    waited_ms: int | None  # in opening hours; null unless it was answered or is still waiting
+    waited_ms: int | None  # in opening hours; null unless it is measured or late
     rating: str | None  # good or bad
     entry: int | None  # the id of the rating's case entry
-    is_late: bool  # it was answered after its target
+    is_late: bool  # it missed its target
     is_waiting: bool
     overdue_since: str | None  # the queue's deadline, if it is still waiting and that has passed
 
@@ -87,14 +88,15 @@ def read(
     limit: int,
     overdue: Sequence[QueueEntry] = (),
 ) -> ConversationListing:
-    """List the longest waits, late answers or bad ratings first, and otherwise the newest first."""
+    """List the longest waits, missed targets or bad ratings first, then the newest."""
     figure, by, key, hour_of_week = selection
     found: Iterable[Fact] = facts.read(database, period, _KINDS[figure], by)
     if figure == "busy":  # the busy hours count questions, also if a bot answered
         outlasting = facts.read_outlasting(database, period, by)
         found = itertools.chain(filter(period.is_in_busy_hours, found), outlasting)
     else:
-        found = (fact for fact in found if period.counts(fact, by))
+        counted_facts = filter(None, (period.as_counted(fact, by) for fact in found))
+        found = (fact for fact in counted_facts if fact.kind in _KINDS[figure])
     found = (
         fact
         for fact in found
@@ -102,6 +104,8 @@ def read(
     )
     if figure in ("wait", "target"):
         found = (fact for fact in found if fact.is_timed)
+    if figure == "target":
+        found = (fact for fact in found if fact.kind is FactKind.ANSWERED or period.is_late(fact))
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
     count = 0
@@ -132,7 +136,7 @@ def read_overdue(
     table = ConversationTable
     query = table.select(table.customer, table.id).where(table.customer.in_(names))
     ids = dict(fetch_rows(database, query))
-    clock = WaitClock(wait_marks.read(database, names))
+    clock, rules = WaitClock(wait_marks.read(database, names)), period.deadlines
     page = [
         Fact(
             FactKind.WAITING,
@@ -146,6 +150,7 @@ def read_overdue(
             agent=entry.assignee if period.scope.per_agent else None,
             team=None,
             has_bot=False,
+            target_since=clock.target_start(rules, entry.conversation, entry.since, entry.now_ms),
         )
         for entry in entries
         if entry.conversation in ids  # unless the customer has just been erased
@@ -174,6 +179,7 @@ def _describe(
     users = {customer for _, customer, _ in texts} | {fact.agent for fact in page if fact.agent}
     names = accounts.display_names(database, users)
     for fact, customer, text in texts:
+        is_late = period.is_late(fact)
         yield ListedConversation(
             conversation=customer,
             customer_name=names.get(customer, customer),
@@ -181,10 +187,10 @@ def _describe(
             msg=text or "",
             agent=fact.agent,
             agent_name=fact.agent and names.get(fact.agent, fact.agent),
-            waited_ms=period.waited_ms(fact) if fact.has_duration else None,
+            waited_ms=period.waited_ms(fact) if fact.has_duration or is_late else None,
             rating=_RATING_NAMES.get(fact.kind),
             entry=fact.id if fact.kind in RATINGS else None,
-            is_late=period.is_late(fact),
+            is_late=is_late,
             is_waiting=fact.kind is FactKind.WAITING,
             overdue_since=deadlines.get(customer) if fact.kind is FactKind.WAITING else None,
         )

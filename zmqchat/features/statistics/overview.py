@@ -8,7 +8,7 @@ import collections
 import copy
 import dataclasses
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -38,6 +38,7 @@ class Summary(msgspec.Struct, rename="camel"):
     helped: int  # waits that ended because the customer said that an article helped
     answers: int  # without those to imported questions, which have no target
     within_target: int  # the answers that came within their channel's target
+    missed_target: int  # the late answers, and the waits that are overdue or were closed overdue
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
     incoming: int | None = None  # conversations in which a wait began; null for a group
 
@@ -75,20 +76,33 @@ def _measure(period: Period, fact: Fact) -> _MeasuredFact:
     return _MeasuredFact(fact, waited_ms, period.is_late(fact))
 
 
+def _median(values: Sequence[int]) -> int | None:
+    """Return the median of sorted values, as a spreadsheet computes it.
+
+    >>> _median([15, 120]), _median([1, 15, 120])
+    (67, 15)
+    """
+    middle = len(values) // 2
+    return (values[middle] + values[~middle]) // 2 if values else None
+
+
 class _Tally:
     def __init__(self) -> None:
         self._counts = dict.fromkeys(FactKind, 0)
         self._answered = array.array("q")  # far smaller than a set
         self._waits = array.array("q")
-        self._late = 0
+        self._within_target = self._missed_target = 0
         self.is_bot = False
 
     def add(self, measured: _MeasuredFact) -> None:
         fact, waited_ms, is_late = measured
-        self._late += is_late
-        self._counts[fact.kind] += fact.is_timed
+        self._missed_target += is_late
         if fact.kind is FactKind.ANSWERED:
             self._answered.append(fact.conversation)
+            if not fact.is_timed:
+                return
+            self._within_target += not is_late
+        self._counts[fact.kind] += 1
         if waited_ms is not None:
             self._waits.append(waited_ms)
 
@@ -99,13 +113,14 @@ class _Tally:
             name,
             conversations=len(set(self._answered)),
             unanswered=counts[FactKind.UNANSWERED],
-            usual_wait_ms=waits[(len(waits) - 1) // 2] if waits else None,
+            usual_wait_ms=_median(waits),
             p90_wait_ms=waits[math.ceil(0.9 * len(waits)) - 1] if waits else None,
             good=counts[FactKind.GOOD],
             bad=counts[FactKind.BAD],
             helped=counts[FactKind.HELPED],
             answers=counts[FactKind.ANSWERED],
-            within_target=counts[FactKind.ANSWERED] - self._late,
+            within_target=self._within_target,
+            missed_target=self._missed_target,
             is_bot=self.is_bot,
         )
 
@@ -159,8 +174,6 @@ class GroupTallies:
 
     def add(self, measured: _MeasuredFact) -> None:
         fact, is_by_agent = measured.fact, self._by == "agent"
-        if is_by_agent and fact.kind is FactKind.HELPED:
-            return
         for key in fact.group_keys(self._by):
             tally = self._tallies[key]
             tally.is_bot = is_by_agent and bool(fact.has_bot)
@@ -188,7 +201,8 @@ def read(
     groups = groups or {}
     total, days, has_sites = _PeriodTally(), DayTallies(period, step), False
     by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
-    tallies: list[_Tally | DayTallies | GroupTallies] = [*by_time, *groups.values()]
+    agents = groups.get("agent")
+    tallies = [*by_time, *(group for group in groups.values() if group is not agents)]
     # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
     for_bots = dataclasses.replace(period, open_times=copy.copy(period.open_times))
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
@@ -204,14 +218,16 @@ def read(
             junk.add(fact.conversation)
         if period.is_in_busy_hours(fact):
             add_question(fact)
-        if period.counts(fact):
-            measured = _measure(period, fact)
+        if counted := period.as_counted(fact):
+            measured = _measure(period, counted)
             for tally in tallies:
                 tally.add(measured)
             total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
             has_sites = has_sites or fact.site != ""
-        elif "agent" in groups and period.counts(fact, "agent"):
-            groups["agent"].add(_measure(for_bots, fact))
+        if agents and counted is fact:
+            agents.add(measured)
+        elif agents and period.as_counted(fact, "agent"):
+            agents.add(_measure(for_bots, fact))
     for fact in facts.read_outlasting(database, period):
         add_question(fact)
     open_hours = _find_open_hours(period)
@@ -245,6 +261,6 @@ def _find_open_hours(period: Period) -> set[tuple[int, int]]:
 def read_groups(database: Database, period: Period, by: Grouping) -> list[Summary]:
     tallies = GroupTallies(by)
     for fact in facts.read(database, period, by=by):
-        if period.counts(fact, by):
-            tallies.add(_measure(period, fact))
+        if counted := period.as_counted(fact, by):
+            tallies.add(_measure(period, counted))
     return tallies.summarize(database)

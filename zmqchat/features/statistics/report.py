@@ -95,7 +95,7 @@ def _rename(name: str, summary: Summary) -> Figures:
         conversations=summary.conversations,
         answers=summary.answers,
         prompt=summary.within_target,
-        late=summary.answers - summary.within_target,
+        late=summary.missed_target,
         median_ms=summary.usual_wait_ms,
         p90_ms=summary.p90_wait_ms,
         good=summary.good,

@@ -64,7 +64,8 @@ export const USUAL_WAIT = {
 export const WITHIN_TARGET = {
   figure: "target",
   name: "metric.within_target",
-  getValue: ({ answers, withinTarget }) => (answers ? Math.floor((100 * withinTarget) / answers) : null),
+  getValue: ({ withinTarget, missedTarget }) =>
+    withinTarget + missedTarget ? Math.floor((100 * withinTarget) / (withinTarget + missedTarget)) : null,
   format: (value) => (value / 100).toLocaleString(currentLocale(), { style: "percent" }),
 };
 
@@ -94,8 +95,8 @@ export function formatMetric(metric, summary) {
  */
 export function hasConversations(metric, summary) {
   if (metric === SATISFACTION) return summary.good + summary.bad > 0;
-  if (metric === WITHIN_TARGET) return summary.answers > 0;
-  return metric === USUAL_WAIT ? summary.usualWaitMs !== null : Boolean(metric.getValue(summary));
+  const value = metric.getValue(summary);
+  return metric.format === formatCount ? Boolean(value) : value !== null;
 }
 
 /**

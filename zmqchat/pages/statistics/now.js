@@ -75,10 +75,11 @@ export function showNow({ auditor = false }) {
 /** @param {import("./requests.js").Report} report */
 function showToday({ total }) {
   const [target, satisfaction] = tiles;
+  const count = total.withinTarget + total.missedTarget;
   fillTile(target, {
     name: "now.within_target",
-    value: total.answers ? t("metric.good_of", { good: total.withinTarget, count: total.answers }) : "–",
-    detail: total.answers ? t("now.of_answers") : "",
+    value: count ? t("metric.good_of", { good: total.withinTarget, count }) : "–",
+    detail: count ? t("now.of_questions") : "",
   });
   fillTile(satisfaction, {
     name: "now.happy",

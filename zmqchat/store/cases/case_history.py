@@ -89,7 +89,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
         typed_at=row.typed_at,
     )
     since = wait_rules.open_since(case)
-    return replace(case, waits_with_thanks=bool(since and _is_only_thanks(database, row, since)))
+    return replace(case, waits_with_thanks=bool(since and is_only_thanks(database, row, since)))
 
 
 @PreparedQuery
@@ -157,7 +157,7 @@ def _find_thanks_time(
     )
 
 
-def _is_only_thanks(database: Database, row: ConversationTable, since: int) -> bool:
+def is_only_thanks(database: Database, row: ConversationTable, since: int) -> bool:
     """Whether a wait began with the customer's thanks, and nothing else has followed."""
     recent = _list_recent(database, row)
     agent, answer = next(((one.agent, one.msg) for one in recent if one.agent), ("", ""))

@@ -68,6 +68,11 @@ class Fact:
     deadline: int = 0
 
     @property
+    def is_late(self) -> bool:
+        judged_at = (self.kind == "waiting" and self.case.snoozed_at) or self.at
+        return self.kind in ("answer", "waiting", "unanswered") and judged_at > self.deadline
+
+    @property
     def waited_ms(self) -> int:
         return 1000 * open_between(self.since, self.at)
 
@@ -207,7 +212,8 @@ def figures(facts: list[Fact]) -> dict[str, int | None]:
         "conversations": len({fact.case for fact in answers}),
         "answers": len(answers),
         "withinTarget": sum(fact.at <= fact.deadline for fact in answers),
-        "usualWaitMs": statistics.median_low(waits) if waits else None,
+        "missedTarget": sum(fact.is_late for fact in facts),
+        "usualWaitMs": int(statistics.median(waits)) if waits else None,
         **{kind: len(of_kind(facts, kind)) for kind in ("unanswered", "helped", "good", "bad")},
     }
 

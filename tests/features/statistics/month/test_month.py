@@ -37,6 +37,7 @@ COLUMNS = {
     "conversations": "answered_conversations",
     "answers": "answers",
     "withinTarget": "within_target",
+    "missedTarget": "missed_target",
     "unanswered": "closed_without_answer",
     "helped": "solved_by_article",
     "good": "good",
@@ -54,8 +55,8 @@ def from_json(row):
 
 def from_csv(row):
     found = {key: int(row[column]) for key, column in COLUMNS.items()}
-    if found["answers"]:
-        assert int(row["within_target_percent"]) == 100 * found["withinTarget"] // found["answers"]
+    if judged := found["withinTarget"] + found["missedTarget"]:
+        assert int(row["within_target_percent"]) == 100 * found["withinTarget"] // judged
     wait_s = row["usual_wait_s"]
     return found | {"usualWaitMs": float(wait_s) * 1000 if wait_s else None}
 
@@ -109,7 +110,6 @@ class Report:
     async def check_lists(self) -> None:
         lists = {
             "wait": (("answer", "waiting"), "waitedMs", lambda fact: fact.waited_ms),
-            "target": (("answer",), "isLate", lambda fact: fact.at > fact.deadline),
             "unanswered": (("unanswered",), "agent", lambda fact: fact.who),
             "helped": (("helped",), "agent", lambda _: None),
             "ratings": (("good", "bad"), "rating", lambda fact: fact.kind),
@@ -118,6 +118,9 @@ class Report:
             shown = [(row["conversation"], row[field]) for row in await self.listed(figure)]
             counted = [(fact.case.name, value_of(fact)) for fact in of_kind(self.facts, *kinds)]
             compare(self.shop, figure, shown, counted)
+        shown = [(row["conversation"], row["isLate"]) for row in await self.listed("target")]
+        judged = [fact for fact in self.facts if fact.kind == "answer" or fact.is_late]
+        compare(self.shop, "target", shown, [(fact.case.name, fact.is_late) for fact in judged])
         names = [row["conversation"] for row in await self.listed("conversations")]
         assert sorted(names) == sorted({fact.case.name for fact in of_kind(self.facts, "answer")})
 

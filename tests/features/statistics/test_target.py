@@ -1,0 +1,79 @@
+"""An overdue question has missed its target, whatever happens to it next."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.features.statistics.history import ms
+from tests.features.statistics.periods import assert_lists_match, make_period
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.features.statistics import overview
+from zmqchat.protocol.cases import ClosingReason
+from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Block, Close, MarkUrgent, Snooze
+from zmqchat.store.cases.case_state import Author
+
+DAY, NEXT_DAY = "2026-12-14", "2026-12-15"
+HOUR_MS = 3600_000
+ANNA, ROBO = Author("anna", "Anna"), Author("robo", "Robo")
+TEXTS = {"ask": "Where is my tent?", "thank": "Thanks!"}
+ACTIONS = {
+    "done": Close(ANNA),
+    "robo-done": Close(ROBO),
+    "spam": Close(ANNA, reason=ClosingReason.SPAM),
+    "waive": Close(ANNA, needs_no_answer=True),
+    "block": Block(ANNA),
+    "urgent": MarkUrgent(ANNA),
+    "snooze": Snooze(ANNA, until=ms(DAY) + 100 * HOUR_MS),
+}
+
+# "later" lets a day pass -> the waits within target, and those that missed it.
+STORIES = {
+    "ask": (0, 0),
+    "ask done later": (0, 0),
+    "ask robo later": (0, 0),
+    "ask snooze later": (0, 0),
+    "ask anna later": (1, 0),
+    "ask later": (0, 1),
+    "ask later anna": (0, 1),
+    "ask later robo": (0, 1),
+    "ask later snooze": (0, 1),
+    "ask later snooze anna": (0, 1),
+    "ask later snooze done": (0, 1),
+    "ask later done": (0, 1),
+    "ask later robo-done": (0, 1),
+    "ask later spam": (0, 0),
+    "ask later block": (0, 0),
+    "ask later waive": (0, 0),
+    "ask anna thank later": (1, 0),
+    "ask anna thank later done": (1, 0),
+    "ask anna thank ask later": (1, 1),
+    "ask anna urgent done later": (1, 0),
+    "ask anna urgent later": (1, 1),
+    "ask anna urgent later done": (1, 1),
+}
+
+
+@pytest.mark.parametrize("story", STORIES)
+async def test_within_target(db, story):
+    now = ms(DAY)
+    async with opened(db, clock=lambda: now) as store:
+        await store.write(accounts.save_customer, *ROBO)
+        db.run("UPDATE user SET is_bot = 1 WHERE name = 'robo'")
+        for step in story.split():
+            now += 1000
+            if step == "later":
+                now += 24 * HOUR_MS
+            elif step in ACTIONS:
+                await store.write(cases.act, "zoe", ACTIONS[step])
+            elif step in TEXTS:
+                await store_draft(store, draft("zoe", TEXTS[step]))
+            else:
+                await store_draft(store, draft("zoe", "On its way.", agent=step))
+        period = make_period(DAY, NEXT_DAY, "UTC", now + 1000, hours={})
+        total = (await store.read(overview.read, period)).total
+        assert (total.within_target, total.missed_target) == STORIES[story]
+        await assert_lists_match(store, period, total)
+        for row in await store.read(overview.read_groups, period, "agent"):
+            await assert_lists_match(store, period, row, "agent")
