@@ -55,4 +55,11 @@ async def assert_lists_match(store, period, summary, by=None):
     judged = await list_all(store, period, Selection("target", by, summary.key if by else ""))
     expected = [True] * summary.missed_target + [False] * summary.within_target
     assert [row.is_late for row in judged] == expected
+    topics, timed = [
+        await list_all(store, period, Selection(figure, by, summary.key if by else ""))
+        for figure in ("topics", "time_to_done")
+    ]
+    times = [row.waited_ms for row in timed]
+    assert (len(topics), times) == (summary.topics_closed, sorted(times, reverse=True))
+    assert (int(statistics.median(times)) if times else None) == summary.usual_time_to_done_ms
     assert [row.rating for row in ratings] == ["bad"] * summary.bad + ["good"] * summary.good

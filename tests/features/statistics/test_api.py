@@ -74,7 +74,8 @@ async def test_reports_respect_teams_and_the_per_agent_switch(tmp_path: Path) ->
         assert file.startswith(b"\xff\xfeb\0y\0\t\0")
         rows = csv.DictReader(io.StringIO(file.decode("utf-16")), delimiter="\t")
         (row,) = (one for one in rows if one["by"] == "label")
-        assert (row["name"], row["bad"]) == ("'=退货", "2")
+        assert (row["name"], row["bad"], row["topics_closed"]) == ("'=退货", "2", "2")
+        assert row["usual_time_to_done_s"].isdigit()
         assert row["usual_wait_s"].isdigit()
 
         for user, teams in ("lea", ["sales"]), ("root", ["sales", "support"]):

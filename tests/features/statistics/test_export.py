@@ -78,9 +78,9 @@ async def test_export_reads_each_week_once_and_builds_each_query_once(db):
         store._database.query_hooks.append(lambda event: asked.append(event.sql))
         for first, weeks in ("2024-12-25", 1), ("2024-12-04", 4):
             statements = await list_statements(first)
-            # Two periods, each with five kinds of facts per week, and one query for junk.
-            assert len(statements) == 2 * (5 * weeks + 1)
-            assert len(set(map(id, statements))) == 2 * (5 + 1)
+            # Two periods, each with six kinds of facts per week, and one query for junk.
+            assert len(statements) == 2 * (6 * weeks + 1)
+            assert len(set(map(id, statements))) == 2 * (6 + 1)
 
 
 async def test_the_edges_of_a_period(db):

@@ -224,7 +224,9 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
         now += 900_000
 
         report = await store.read(read_report, days, now)
-        assert report.total == statistics.Figures("", 1, 2, 1, 2, 200_000, 900_000, 1, 1, False)
+        assert report.total == statistics.Figures(
+            "", 1, 2, 1, 2, 200_000, 900_000, 1, 1, 2, 102_000, False
+        )
         assert report.days[0].p90_ms == 900_000
         assert [(row.name, row.median_ms, row.good, row.bad) for row in report.labels] == [
             ("Tax", 102_000, 1, 1),

@@ -1,4 +1,4 @@
-"""An overdue question has missed its target, whatever happens to it next."""
+"""How each way of handling a question counts: for the target, and as a closed topic."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from zmqchat.features.statistics import overview
 from zmqchat.protocol.cases import ClosingReason
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
-from zmqchat.store.cases.case_events import Block, Close, MarkUrgent, Snooze
+from zmqchat.store.cases.case_events import Block, Close, MarkUrgent, Reopen, Snooze
 from zmqchat.store.cases.case_state import Author
 
 DAY, NEXT_DAY = "2026-12-14", "2026-12-15"
@@ -24,6 +24,8 @@ ACTIONS = {
     "spam": Close(ANNA, reason=ClosingReason.SPAM),
     "waive": Close(ANNA, needs_no_answer=True),
     "block": Block(ANNA),
+    "duplicate": Close(ANNA, reason=ClosingReason.DUPLICATE),
+    "reopen": Reopen(ANNA),
     "urgent": MarkUrgent(ANNA),
     "snooze": Snooze(ANNA, until=ms(DAY) + 100 * HOUR_MS),
 }
@@ -53,10 +55,38 @@ STORIES = {
     "ask anna urgent later": (1, 1),
     "ask anna urgent later done": (1, 1),
 }
+# Each step takes a second -> the closed topics, and their usual time to Done in seconds.
+TOPIC_STORIES = {
+    "ask anna": (0, None),
+    "ask anna done": (1, 2),
+    "ask done thank": (1, 1),
+    "ask done ask anna ask anna done": (2, 2.5),
+    "ask done reopen": (0, None),
+    "ask done reopen done": (1, 3),
+    "ask anna urgent done": (1, 3),
+    "anna anna ask done": (1, 1),
+    "anna done": (1, None),
+    "ask robo-done": (0, None),
+    "ask duplicate": (0, None),
+    "ask done ask spam": (1, 1),
+    "ask done block": (0, None),
+}
 
 
 @pytest.mark.parametrize("story", STORIES)
 async def test_within_target(db, story):
+    total = await play(db, story)
+    assert (total.within_target, total.missed_target) == STORIES[story]
+
+
+@pytest.mark.parametrize("story", TOPIC_STORIES)
+async def test_closed_topics(db, story):
+    total, (count, seconds) = await play(db, story), TOPIC_STORIES[story]
+    assert (total.topics_closed, total.usual_time_to_done_ms) == (count, seconds and seconds * 1000)
+
+
+async def play(db, story):
+    """Return the total, after comparing it and each agent's row with their lists."""
     now = ms(DAY)
     async with opened(db, clock=lambda: now) as store:
         await store.write(accounts.save_customer, *ROBO)
@@ -73,7 +103,7 @@ async def test_within_target(db, story):
                 await store_draft(store, draft("zoe", "On its way.", agent=step))
         period = make_period(DAY, NEXT_DAY, "UTC", now + 1000, hours={})
         total = (await store.read(overview.read, period)).total
-        assert (total.within_target, total.missed_target) == STORIES[story]
         await assert_lists_match(store, period, total)
         for row in await store.read(overview.read_groups, period, "agent"):
             await assert_lists_match(store, period, row, "agent")
+        return total

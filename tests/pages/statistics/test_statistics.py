@@ -64,7 +64,7 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     expect(page.locator("#days .day")).to_have_count(4)
     row = page.get_by_role("row").filter(has_text="Petra").first
     expect(row.get_by_role("cell")).to_contain_text(
-        ["1", "s", "100%", "0", "1 of 1 too few to say"]
+        ["1", "s", "100%", "0", "1", "s", "1 of 1 too few to say"]
     )
     with page.expect_download() as download:
         page.get_by_role("link", name="Export CSV").click()

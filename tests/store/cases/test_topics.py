@@ -1,9 +1,11 @@
 """Topics and labels."""
 
 import contextlib
+import datetime
 
 import pytest
 
+from tests.features.statistics.periods import read_report
 from tests.store.db.old_rows import run_migration
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
@@ -11,8 +13,7 @@ from zmqchat.errors import Refused
 from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.privacy import privacy, purge
-from zmqchat.features.statistics.sources import ReportScope
-from zmqchat.features.statistics.topics import count_topics
+from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.store.cases import case_entries, cases, topics
 from zmqchat.store.cases.case_state import Author
@@ -59,9 +60,12 @@ class Desk:
         )
         return [head.conversation for head in heads]
 
-    async def count(self, first_ms=0, teams=None):
-        found = await self.store.read(count_topics, first_ms, self.now_ms, ReportScope(teams))
-        return found.done, found.unlabelled, [(x.name, x.done, x.open) for x in found.labels]
+    async def count(self, days_later=0, teams=None):
+        today = datetime.datetime.fromtimestamp(self.now_ms / 1000, datetime.UTC).date()
+        day = today + datetime.timedelta(days_later)
+        days = days_between(day, day, datetime.UTC)
+        found = (await self.store.read(read_report, days, self.now_ms, ReportScope(teams))).topics
+        return found.done, found.unlabelled, [(x.name, x.done) for x in found.labels]
 
 
 @contextlib.asynccontextmanager
@@ -126,8 +130,8 @@ async def test_labels_and_ratings_stay_with_their_topic(db):
             ([delivery.id], "Anna", "bad"),
             ([returns.id], None, None),
         ]
-        assert await desk.count() == (1, 0, [("Delivery", 1, 0), ("Returns", 0, 1)])
-        assert await desk.count(first_ms=desk.now_ms + 1) == (0, 0, [("Returns", 0, 1)])
+        assert await desk.count() == (1, 0, [("Delivery", 1)])
+        assert await desk.count(days_later=1) == (0, 0, [])
         assert await desk.count(teams=["sales"]) == (0, 0, [])
 
         await desk.store.write(labels.delete, returns.id)

@@ -93,6 +93,9 @@ class ExportTable:
             "conversations_with_question": t("busy.about"),
             "incoming_conversations": t("metric.incoming"),
             "missed_target": t("figures.missed_target"),
+            "topics_closed": t("metric.topics"),
+            "usual_time_to_done_s": f"{t('metric.time_to_done')} ({t('figures.seconds')})",
+            "usual_time_to_done": t("metric.time_to_done"),
         }
 
     def _records(self, figures: PageFigures) -> Iterator[dict[str, object]]:
@@ -128,10 +131,16 @@ class ExportTable:
             "solved_by_article": summary.helped,
             "incoming_conversations": summary.incoming,
             "missed_target": summary.missed_target,
+            "topics_closed": summary.topics_closed,
         }
-        if summary.usual_wait_ms is not None:
-            cells["usual_wait_s"] = self._variant.format_seconds(summary.usual_wait_ms / 1000)
-            cells["usual_wait"] = self._duration(_divide(summary.usual_wait_ms, 1000))
+        medians = {
+            "usual_wait": summary.usual_wait_ms,
+            "usual_time_to_done": summary.usual_time_to_done_ms,
+        }
+        for column, ms in medians.items():
+            if ms is not None:
+                cells[f"{column}_s"] = self._variant.format_seconds(ms / 1000)
+                cells[column] = self._duration(_divide(ms, 1000))
         if judged := summary.within_target + summary.missed_target:
             cells["within_target_percent"] = 100 * summary.within_target // judged
         ratings = summary.good + summary.bad

@@ -1,4 +1,4 @@
-"""Reads the waits and ratings of a period, one by one.
+"""Reads the waits, ratings and closed topics of a period, one by one.
 
 All figures count these *facts*, and the lists show them, so the page, the API and the file agree.
 """
@@ -34,6 +34,7 @@ from zmqchat.store.models import (
     ConversationTable,
     EndedWaitTable,
     TopicLabelTable,
+    TopicTable,
     UserTable,
     fetch_rows,
 )
@@ -56,21 +57,23 @@ class FactKind(enum.IntEnum):
     OTHER_END = enum.auto()  # a bot ended the wait, or no answer was owed; counts only if late
     GOOD = enum.auto()
     BAD = enum.auto()
+    TOPIC = enum.auto()  # it was closed
 
 
 TIMED = frozenset({FactKind.ANSWERED, FactKind.WAITING})  # these make up the usual wait
 QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
 WITH_TARGET = TIMED | {FactKind.UNANSWERED, FactKind.OTHER_END}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
+_WITH_DURATION = TIMED | {FactKind.TOPIC}
 _KINDS = {int(kind): kind for kind in FactKind}
 
 
 class Fact(msgspec.Struct, gc=False):
-    """A wait or a rating."""
+    """A wait, a rating or a closed topic."""
 
     kind: FactKind
-    id: int  # of its row: the ended wait, the waiting conversation or the rating's entry
-    since: int  # when the wait began; for a rating, the same as ``at``
+    id: int  # of its row: the ended wait, the waiting conversation, the rating's entry or the topic
+    since: int  # the time of the question; for a rating, the same as ``at``
     stored_since: int  # differs for a mail that was read late, or a case that the team requeued
     at: int  # the time that decides its day
     conversation: int
@@ -89,7 +92,7 @@ class Fact(msgspec.Struct, gc=False):
 
     @property
     def has_duration(self) -> bool:
-        return self.kind in TIMED and self.is_timed
+        return self.kind in _WITH_DURATION and self.is_timed
 
     def group_keys(self, by: Grouping | None) -> Sequence[str]:
         """Return labels' ids, an account, a team's id, a site or a kind of channel; "" for none."""
@@ -175,7 +178,9 @@ def read(
         marked = {fact.customer for fact in batch if fact.has_marks}
         clock = WaitClock(wait_marks.read(database, marked))
         for fact in batch:
-            if fact.has_marks and fact.kind not in RATINGS:
+            if fact.has_marks and fact.kind is FactKind.TOPIC:  # only a mail's arrival applies
+                fact.since = clock.start(fact.customer, fact.since, fact.since)
+            elif fact.has_marks and fact.kind not in RATINGS:
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
                 fact.target_since = clock.target_start(period.deadlines, *wait)
@@ -232,6 +237,12 @@ def _read_stored(
         FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),
         FactKind.BAD: (ratings, entry.id, entry.create_time, kind == str(Rating.BAD)),
+        FactKind.TOPIC: (
+            sources.closed_topics(),
+            TopicTable.id,
+            sources.first_question_time(),
+            SQL("1 = 1"),
+        ),
     }
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for fact_kind, (source, row_id, since, condition) in past.items():
@@ -253,7 +264,7 @@ def _read_running(
 ) -> list[Fact]:
     row_id = ConversationTable.id
     query = _select(source, period, by, FactKind.WAITING, row_id, sources.question_time())
-    running = [fact for fact in _to_facts(fetch_rows(database, query)) if fact.since is not None]
+    running = _to_facts(fetch_rows(database, query))
     # The last message rules out thanks for most waits, without a query for each.
     last_texts = source.select(period.scope).select(row_id, sources.last_customer_text())
     texts = dict(fetch_rows(database, last_texts))
@@ -277,9 +288,13 @@ def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
 def _to_facts(rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
     """Merge the rows of `_select`, which repeats a fact for each of its labels."""
     found: dict[int, Fact] = {}
-    for kind, row_id, since, *columns, label in rows:
+    for kind, row_id, since, at, *columns, label in rows:
+        if since is None and kind == FactKind.WAITING:
+            continue  # only a reminder has queued the case
         if row_id not in found:
-            found[row_id] = Fact(_KINDS[kind], row_id, since, since, *columns)
+            start = at if since is None else since  # a topic may have no question
+            found[row_id] = fact = Fact(_KINDS[kind], row_id, start, start, at, *columns)
+            fact.is_timed = fact.is_timed and since is not None
         if label is not None:
             found[row_id].labels += (str(label),)
     return list(found.values())

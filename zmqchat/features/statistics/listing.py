@@ -30,7 +30,16 @@ from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 from zmqchat.store.queue.order import QueueEntry
 
 Figure = Literal[
-    "conversations", "unanswered", "helped", "wait", "ratings", "busy", "target", "overdue"
+    "conversations",
+    "unanswered",
+    "helped",
+    "wait",
+    "ratings",
+    "busy",
+    "target",
+    "overdue",
+    "topics",
+    "time_to_done",
 ]
 
 MAX_EXCERPT_CHARS = 200
@@ -43,6 +52,8 @@ _KINDS: dict[Figure, frozenset[FactKind]] = {
     "ratings": RATINGS,
     "busy": QUESTIONS,
     "target": WITH_TARGET,
+    "topics": frozenset({FactKind.TOPIC}),
+    "time_to_done": frozenset({FactKind.TOPIC}),
 }
 _RATING_NAMES = {FactKind.GOOD: "good", FactKind.BAD: "bad"}
 
@@ -102,7 +113,7 @@ def read(
         for fact in found
         if key in fact.group_keys(by) and hour_of_week in (None, period.hour_of_week(fact.since))
     )
-    if figure in ("wait", "target"):
+    if figure in ("wait", "target", "time_to_done"):
         found = (fact for fact in found if fact.is_timed)
     if figure == "target":
         found = (fact for fact in found if fact.kind is FactKind.ANSWERED or period.is_late(fact))
@@ -118,6 +129,7 @@ def read(
 
     ranks: dict[Figure, Callable[[Fact], int]] = {
         "wait": period.waited_ms,
+        "time_to_done": period.waited_ms,
         "target": period.is_late,
     }
     rank = ranks.get(figure, lambda fact: fact.kind is FactKind.BAD)

@@ -39,6 +39,8 @@ class Summary(msgspec.Struct, rename="camel"):
     answers: int  # without those to imported questions, which have no target
     within_target: int  # the answers that came within their channel's target
     missed_target: int  # the late answers, and the waits that are overdue or were closed overdue
+    topics_closed: int
+    usual_time_to_done_ms: int | None  # the median from the first question, in opening hours
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
     incoming: int | None = None  # conversations in which a wait began; null for a group
 
@@ -91,6 +93,7 @@ class _Tally:
         self._counts = dict.fromkeys(FactKind, 0)
         self._answered = array.array("q")  # far smaller than a set
         self._waits = array.array("q")
+        self._times_to_done = array.array("q")
         self._within_target = self._missed_target = 0
         self.is_bot = False
 
@@ -104,7 +107,7 @@ class _Tally:
             self._within_target += not is_late
         self._counts[fact.kind] += 1
         if waited_ms is not None:
-            self._waits.append(waited_ms)
+            (self._times_to_done if fact.kind is FactKind.TOPIC else self._waits).append(waited_ms)
 
     def summarize(self, key: str, name: str) -> Summary:
         waits, counts = sorted(self._waits), self._counts
@@ -121,6 +124,8 @@ class _Tally:
             answers=counts[FactKind.ANSWERED],
             within_target=self._within_target,
             missed_target=self._missed_target,
+            topics_closed=counts[FactKind.TOPIC],
+            usual_time_to_done_ms=_median(sorted(self._times_to_done)),
             is_bot=self.is_bot,
         )
 

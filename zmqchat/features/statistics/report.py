@@ -5,10 +5,10 @@ from __future__ import annotations
 import msgspec
 from peewee import fn
 
+from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics import overview, sources
 from zmqchat.features.statistics.facts import Grouping, Period
 from zmqchat.features.statistics.overview import GroupTallies, Summary
-from zmqchat.features.statistics.topics import TopicFigures, count_topics
 from zmqchat.store.cases import wait_marks
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
@@ -29,7 +29,23 @@ class Figures(msgspec.Struct, rename="camel"):
     p90_ms: int | None = msgspec.field(name="mostMs")  # the 90th percentile
     good: int  # the number of good ratings
     bad: int
+    topics_closed: int
+    usual_time_to_done_ms: int | None
     is_bot: bool  # a bot's row, which is not part of the total
+
+
+class LabelFigures(labels.Label, frozen=True):
+    """The closed topics with a label."""
+
+    done: int
+
+
+class TopicFigures(msgspec.Struct):
+    """The closed topics. A topic counts for each of its labels."""
+
+    done: int
+    unlabelled: int
+    labels: list[LabelFigures]  # most used first
 
 
 class StatisticsReport(msgspec.Struct, rename="camel"):
@@ -60,7 +76,6 @@ def read(database: Database, period: Period) -> StatisticsReport:
     rows = {by: tallies.summarize(database) for by, tallies in groups.items()}
     agents, total = rows.get("agent", []), found.total
     starts = _read_queue_starts(database, period)
-    boundaries = period.days.boundaries
     return StatisticsReport(
         waiting=len(starts),
         longest_ms=max(0, period.now_ms - min(starts)) if starts else None,
@@ -76,7 +91,7 @@ def read(database: Database, period: Period) -> StatisticsReport:
         labels=_busiest_first([_rename(row.name, row) for row in rows["label"]]),
         days=[_rename(row.key, row) for row in found.days],
         display_names={row.key: row.name for row in agents if row.key},
-        topics=count_topics(database, boundaries[0], boundaries[-1] - 1, period.scope),
+        topics=_list_topics(database, total, rows["label"]),
     )
 
 
@@ -87,6 +102,17 @@ def _read_queue_starts(database: Database, period: Period) -> list[int]:
     waits = dict(fetch_rows(database, queue.select(ConversationTable.customer, since)))
     clock = WaitClock(wait_marks.read(database, waits))
     return [clock.start(customer, since, period.now_ms) for customer, since in waits.items()]
+
+
+def _list_topics(database: Database, total: Summary, by_label: list[Summary]) -> TopicFigures:
+    done = {row.key: row.topics_closed for row in by_label}
+    rows = [
+        LabelFigures(label.id, label.name, label.colour, count)
+        for label in labels.read(database)
+        if (count := done.get(str(label.id)))
+    ]
+    rows.sort(key=lambda row: -row.done)
+    return TopicFigures(total.topics_closed, done.get("", 0), rows)
 
 
 def _rename(name: str, summary: Summary) -> Figures:
@@ -100,6 +126,8 @@ def _rename(name: str, summary: Summary) -> Figures:
         p90_ms=summary.p90_wait_ms,
         good=summary.good,
         bad=summary.bad,
+        topics_closed=summary.topics_closed,
+        usual_time_to_done_ms=summary.usual_time_to_done_ms,
         is_bot=summary.is_bot,
     )
 

@@ -13,16 +13,19 @@ import { openOnClick } from "./listing.js";
 import {
   CONVERSATIONS,
   durationUnit,
+  formatDuration,
   formatMetric,
   hasConversations,
   INCOMING,
+  TIME_TO_DONE,
+  TOPICS,
   UNANSWERED,
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
 import { addDays, formatPeriod } from "./periods.js";
 
-const METRICS = [CONVERSATIONS, INCOMING, UNANSWERED, USUAL_WAIT, WITHIN_TARGET];
+const METRICS = [CONVERSATIONS, INCOMING, UNANSWERED, USUAL_WAIT, WITHIN_TARGET, TOPICS, TIME_TO_DONE];
 const MAX_LABELS = 7; // more columns get fewer labels, and are shown without the previous period
 const MAX_GRID_LINES = 4;
 
@@ -72,7 +75,7 @@ export function showChart(current, previous) {
  * @param {number} max
  */
 function makeAxis(metric, max) {
-  const unit = metric === USUAL_WAIT ? durationUnit(max) : null;
+  const unit = metric.format === formatDuration ? durationUnit(max) : null;
   const step = unit ? chooseGridStep(max / unit.size) * unit.size : chooseGridStep(max);
   const axisMax = Math.ceil(max / step) * step;
   const lines = [];

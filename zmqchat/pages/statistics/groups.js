@@ -19,13 +19,15 @@ import {
   formatMetric,
   hasConversations,
   SATISFACTION,
+  TIME_TO_DONE,
+  TOPICS,
   UNANSWERED,
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
 import { fetchData, ReportView } from "./requests.js";
 
-const METRICS = [CONVERSATIONS, USUAL_WAIT, WITHIN_TARGET, UNANSWERED, SATISFACTION];
+const METRICS = [CONVERSATIONS, USUAL_WAIT, WITHIN_TARGET, UNANSWERED, TOPICS, TIME_TO_DONE, SATISFACTION];
 const GROUPINGS = /** @type {const} */ ({
   agent: { name: "table.by_agent", heading: "trend.agent", none: "table.no_agent" },
   label: { name: "table.by_label", heading: "trend.label", none: "table.no_label" },

@@ -55,7 +55,7 @@ export const HELPED = {
 export const USUAL_WAIT = {
   figure: "wait",
   name: "metric.usual_wait",
-  getValue: ({ usualWaitMs }) => (usualWaitMs === null ? null : Math.round(usualWaitMs / 1000)),
+  getValue: ({ usualWaitMs }) => toSeconds(usualWaitMs),
   format: formatDuration,
   isLowerBetter: true,
 };
@@ -67,6 +67,23 @@ export const WITHIN_TARGET = {
   getValue: ({ withinTarget, missedTarget }) =>
     withinTarget + missedTarget ? Math.floor((100 * withinTarget) / (withinTarget + missedTarget)) : null,
   format: (value) => (value / 100).toLocaleString(currentLocale(), { style: "percent" }),
+};
+
+/** @type {Metric} */
+export const TOPICS = {
+  figure: "topics",
+  name: "metric.topics",
+  getValue: ({ topicsClosed }) => topicsClosed,
+  format: formatCount,
+};
+
+/** @type {Metric} */
+export const TIME_TO_DONE = {
+  figure: "time_to_done",
+  name: "metric.time_to_done",
+  getValue: ({ usualTimeToDoneMs }) => toSeconds(usualTimeToDoneMs),
+  format: formatDuration,
+  isLowerBetter: true,
 };
 
 /** @type {Metric} */
@@ -127,11 +144,16 @@ export function describeChange(metric, current, previous) {
     return { detail: t("change.before", { value: metric.format(before) }), trend };
   }
   const detail =
-    metric === USUAL_WAIT
+    metric.format === formatDuration
       ? t(value > before ? "change.slower" : "change.faster", { time: formatDuration(size) })
       : t(value > before ? "change.up" : "change.down", { count: size });
   const isRated = metric.isLowerBetter && size >= before * MIN_CHANGE;
   return { detail, trend: isRated ? Math.sign(before - value) : 0 };
+}
+
+/** @param {number | null} ms */
+function toSeconds(ms) {
+  return ms === null ? null : Math.round(ms / 1000);
 }
 
 /** @param {number} count */

@@ -18,6 +18,8 @@ import {
   HELPED,
   INCOMING,
   SATISFACTION,
+  TIME_TO_DONE,
+  TOPICS,
   UNANSWERED,
   USUAL_WAIT,
   WITHIN_TARGET,
@@ -26,6 +28,7 @@ import { countDays, formatPeriod, getPreviousPeriod } from "./periods.js";
 import { csvUrl, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
 
+const COUNTS = [INCOMING, CONVERSATIONS, UNANSWERED, TOPICS];
 const TYPING_PAUSE_MS = 400; // a date field changes with every key
 
 const [totals, charts] = ["totals", "charts"].map((id) => byId(id, HTMLElement));
@@ -65,7 +68,7 @@ async function load(signal) {
 /** @param {Report[]} reports */
 function show([current, previous]) {
   allowAgentFilter(current.perAgent); // per-agent statistics can be turned off
-  const metrics = [INCOMING, CONVERSATIONS, UNANSWERED, USUAL_WAIT, WITHIN_TARGET, SATISFACTION];
+  const metrics = [...COUNTS, USUAL_WAIT, WITHIN_TARGET, SATISFACTION, TIME_TO_DONE];
   if (current.total.helped || previous.total.helped) metrics.push(HELPED);
   totals.replaceChildren(...metrics.map((metric) => makeTile(metric, current, previous)));
   charts.hidden = false;
