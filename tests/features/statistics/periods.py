@@ -7,9 +7,11 @@ import datetime
 import statistics
 import zoneinfo
 
-from tests.support.waiting import NOBODY_HERE
-from zmqchat.config.open_time import SiteOpenTimes
+from zmqchat.config import Config
+from zmqchat.config.sections.auth import Auth
+from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.support import Hours
+from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import listing, report
 from zmqchat.features.statistics.facts import Period
 from zmqchat.features.statistics.listing import Selection
@@ -21,8 +23,9 @@ SHOP_HOURS = {"shop": Hours(time_zone="UTC", mon="9:00-17:00", fri="9:00-17:00")
 def make_period(first, last, zone, now, hours=SHOP_HOURS):
     time_zone = zoneinfo.ZoneInfo(zone)
     days = days_between(*map(datetime.date.fromisoformat, (first, last)), time_zone)
-    open_times = SiteOpenTimes(lambda site: hours.get(site, Hours()))
-    return Period(days, time_zone, now, UNFILTERED, open_times, NOBODY_HERE.rules)
+    sites = [Site(name=name, hours=own) for name, own in hours.items()]
+    rules = DeadlineRules(Config(nodes=[], auth=Auth(sites=sites)))
+    return Period(days, time_zone, now, UNFILTERED, rules)
 
 
 def read_report(database, days, now, scope=UNFILTERED):

@@ -128,7 +128,10 @@ async def test_the_cost_does_not_grow_with_other_periods(db):
         await store.read(overview.read, period)
         await store.read(overview.read_groups, period, "team")
         assert (await store.read(listing.read, period, Selection("wait", "label"), 0, 5)).rows
-        selects = [one for one in asked if one[0].startswith("SELECT")]
+        # The few versions of the targets and hours are always read in full.
+        selects = [
+            one for one in asked if one[0].startswith("SELECT") and "past_rules" not in one[0]
+        ]
         assert selects
         assert [scan for one in selects for scan in db.scans(*one, may_walk=False)] == []
 

@@ -17,7 +17,6 @@ from typing import Any, Literal
 import msgspec
 from peewee import JOIN, SQL, Case, Value, fn
 
-from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
@@ -39,6 +38,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.models.desk import WaitMarkTable
+from zmqchat.store.settings import past_rules
 
 Grouping = Literal["label", "agent", "team", "site", "channel"]
 
@@ -72,6 +72,7 @@ class Fact(msgspec.Struct, gc=False):
     """A wait, a rating or a closed topic."""
 
     kind: FactKind
+    rules: DeadlineRules  # the targets and opening hours that applied when it ended
     id: int  # of its row: the ended wait, the waiting conversation, the rating's entry or the topic
     since: int  # the time of the question; for a rating, the same as ``at``
     stored_since: int  # differs for a mail that was read late, or a case that the team requeued
@@ -94,6 +95,19 @@ class Fact(msgspec.Struct, gc=False):
     def has_duration(self) -> bool:
         return self.kind in _WITH_DURATION and self.is_timed
 
+    def hours_site(self) -> str:
+        return self.site or self.rules.get_site(self.customer)
+
+    def waited_ms(self) -> int:
+        return self.rules.open_times[self.hours_site()].between(self.since, self.at)
+
+    def is_late(self) -> bool:
+        """Whether a wait has missed its target. Past reply windows are not stored."""
+        if self.kind not in WITH_TARGET or not self.is_timed or self.is_thanks:
+            return False
+        deadline = self.rules.deadline(self.customer, self.target_since or self.since)
+        return (self.snoozed_at or self.at) > deadline
+
     def group_keys(self, by: Grouping | None) -> Sequence[str]:
         """Return labels' ids, an account, a team's id, a site or a kind of channel; "" for none."""
         if by is None:
@@ -115,8 +129,7 @@ class Period:
     zone: zoneinfo.ZoneInfo
     now_ms: int
     scope: ReportScope
-    open_times: SiteOpenTimes
-    deadlines: DeadlineRules
+    deadlines: DeadlineRules  # the current ones
     lag_days: int = 0  # count only up to this time of day, that many days ago
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
@@ -129,12 +142,12 @@ class Period:
             return None
         if fact.kind is FactKind.WAITING:
             # Before opening, it would look like an instant answer.
-            return fact if fact.is_timed and self.waited_ms(fact) > 0 else None
+            return fact if fact.is_timed and fact.waited_ms() > 0 else None
         if fact.has_bot and by != "agent" and self.scope.agent is None:
             if fact.kind not in WITH_TARGET:
                 return None
             fact = msgspec.structs.replace(fact, kind=FactKind.OTHER_END)
-        return fact if fact.kind is not FactKind.OTHER_END or self.is_late(fact) else None
+        return fact if fact.kind is not FactKind.OTHER_END or fact.is_late() else None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
         is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
@@ -143,17 +156,6 @@ class Period:
     def cutoff_ms(self) -> float:
         now = datetime.datetime.fromtimestamp(self.now_ms / 1000, self.zone)
         return (now - datetime.timedelta(self.lag_days)).timestamp() * 1000
-
-    def waited_ms(self, fact: Fact) -> int:
-        site = fact.site or self.deadlines.get_site(fact.customer)
-        return self.open_times[site].between(fact.since, fact.at)
-
-    def is_late(self, fact: Fact) -> bool:
-        """Whether a wait has missed its target. Past reply windows are not stored."""
-        if fact.kind not in WITH_TARGET or not fact.is_timed or fact.is_thanks:
-            return False
-        deadline = self.deadlines.deadline(fact.customer, fact.target_since or fact.since)
-        return (fact.snoozed_at or fact.at) > deadline
 
     def hour_of_week(self, ms: int) -> tuple[int, int]:
         """Return the local weekday, with 0 for Monday, and the hour."""
@@ -183,7 +185,7 @@ def read(
             elif fact.has_marks and fact.kind not in RATINGS:
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
-                fact.target_since = clock.target_start(period.deadlines, *wait)
+                fact.target_since = clock.target_start(fact.rules, *wait)
             if fact.at <= cutoff_ms:
                 yield fact
 
@@ -244,6 +246,7 @@ def _read_stored(
             SQL("1 = 1"),
         ),
     }
+    rules_at = past_rules.read(database, period.deadlines)
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for fact_kind, (source, row_id, since, condition) in past.items():
         if fact_kind in kinds:
@@ -253,7 +256,7 @@ def _read_stored(
             read_between = _prepare_range(query, source.timestamp)
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
-                yield _to_facts(read_between(database, start, end - 1))
+                yield _to_facts(read_between(database, start, end - 1), rules_at)
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
             yield _read_running(database, source, period, by)
@@ -264,7 +267,7 @@ def _read_running(
 ) -> list[Fact]:
     row_id = ConversationTable.id
     query = _select(source, period, by, FactKind.WAITING, row_id, sources.question_time())
-    running = _to_facts(fetch_rows(database, query))
+    running = _to_facts(fetch_rows(database, query), lambda _: period.deadlines)
     # The last message rules out thanks for most waits, without a query for each.
     last_texts = source.select(period.scope).select(row_id, sources.last_customer_text())
     texts = dict(fetch_rows(database, last_texts))
@@ -285,7 +288,7 @@ def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
     return PreparedQuery(between)
 
 
-def _to_facts(rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
+def _to_facts(rows: Iterable[tuple[Any, ...]], rules_at: past_rules.RulesAt) -> list[Fact]:
     """Merge the rows of `_select`, which repeats a fact for each of its labels."""
     found: dict[int, Fact] = {}
     for kind, row_id, since, at, *columns, label in rows:
@@ -293,7 +296,9 @@ def _to_facts(rows: Iterable[tuple[Any, ...]]) -> list[Fact]:
             continue  # only a reminder has queued the case
         if row_id not in found:
             start = at if since is None else since  # a topic may have no question
-            found[row_id] = fact = Fact(_KINDS[kind], row_id, start, start, at, *columns)
+            found[row_id] = fact = Fact(
+                _KINDS[kind], rules_at(at), row_id, start, start, at, *columns
+            )
             fact.is_timed = fact.is_timed and since is not None
         if label is not None:
             found[row_id].labels += (str(label),)

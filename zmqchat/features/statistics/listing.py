@@ -116,7 +116,7 @@ def read(
     if figure in ("wait", "target", "time_to_done"):
         found = (fact for fact in found if fact.is_timed)
     if figure == "target":
-        found = (fact for fact in found if fact.kind is FactKind.ANSWERED or period.is_late(fact))
+        found = (fact for fact in found if fact.kind is FactKind.ANSWERED or fact.is_late())
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
     count = 0
@@ -128,15 +128,15 @@ def read(
             yield fact
 
     ranks: dict[Figure, Callable[[Fact], int]] = {
-        "wait": period.waited_ms,
-        "time_to_done": period.waited_ms,
-        "target": period.is_late,
+        "wait": Fact.waited_ms,
+        "time_to_done": Fact.waited_ms,
+        "target": Fact.is_late,
     }
     rank = ranks.get(figure, lambda fact: fact.kind is FactKind.BAD)
     top = heapq.nlargest(
         offset + limit, counted(), key=lambda fact: (rank(fact), fact.since, fact.kind, fact.id)
     )
-    return ConversationListing(count, list(_describe(database, period, top[offset:], overdue)))
+    return ConversationListing(count, list(_describe(database, top[offset:], overdue)))
 
 
 def read_overdue(
@@ -152,6 +152,7 @@ def read_overdue(
     page = [
         Fact(
             FactKind.WAITING,
+            rules,
             id=ids[entry.conversation],
             since=clock.start(entry.conversation, entry.since, entry.now_ms),
             stored_since=entry.since,
@@ -167,7 +168,7 @@ def read_overdue(
         for entry in entries
         if entry.conversation in ids  # unless the customer has just been erased
     ]
-    return ConversationListing(len(overdue), list(_describe(database, period, page, entries)))
+    return ConversationListing(len(overdue), list(_describe(database, page, entries)))
 
 
 def _latest_per_conversation(found: Iterable[Fact]) -> Iterable[Fact]:
@@ -179,7 +180,7 @@ def _latest_per_conversation(found: Iterable[Fact]) -> Iterable[Fact]:
 
 
 def _describe(
-    database: Database, period: Period, page: list[Fact], overdue: Sequence[QueueEntry]
+    database: Database, page: list[Fact], overdue: Sequence[QueueEntry]
 ) -> Iterator[ListedConversation]:
     deadlines = {entry.conversation: iso_time(entry.deadline) for entry in overdue}
     table = ConversationTable
@@ -191,7 +192,7 @@ def _describe(
     users = {customer for _, customer, _ in texts} | {fact.agent for fact in page if fact.agent}
     names = accounts.display_names(database, users)
     for fact, customer, text in texts:
-        is_late = period.is_late(fact)
+        is_late = fact.is_late()
         yield ListedConversation(
             conversation=customer,
             customer_name=names.get(customer, customer),
@@ -199,7 +200,7 @@ def _describe(
             msg=text or "",
             agent=fact.agent,
             agent_name=fact.agent and names.get(fact.agent, fact.agent),
-            waited_ms=period.waited_ms(fact) if fact.has_duration or is_late else None,
+            waited_ms=fact.waited_ms() if fact.has_duration or is_late else None,
             rating=_RATING_NAMES.get(fact.kind),
             entry=fact.id if fact.kind in RATINGS else None,
             is_late=is_late,

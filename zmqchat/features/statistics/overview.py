@@ -5,10 +5,8 @@ from __future__ import annotations
 import array
 import bisect
 import collections
-import copy
-import dataclasses
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -19,6 +17,7 @@ from zmqchat.features.statistics.facts import Fact, FactKind, Grouping, Period
 from zmqchat.features.statistics.sources import DAY_MS
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.settings import past_rules
 
 _HOUR_MS = 3600_000
 _MAX_SCHEDULE_DAYS = 28  # enough to see past days off
@@ -73,9 +72,9 @@ class _MeasuredFact(NamedTuple):
     is_late: bool
 
 
-def _measure(period: Period, fact: Fact) -> _MeasuredFact:
-    waited_ms = period.waited_ms(fact) if fact.has_duration else None
-    return _MeasuredFact(fact, waited_ms, period.is_late(fact))
+def _measure(fact: Fact) -> _MeasuredFact:
+    waited_ms = fact.waited_ms() if fact.has_duration else None
+    return _MeasuredFact(fact, waited_ms, fact.is_late())
 
 
 def _median(values: Sequence[int]) -> int | None:
@@ -208,8 +207,7 @@ def read(
     by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
     agents = groups.get("agent")
     tallies = [*by_time, *(group for group in groups.values() if group is not agents)]
-    # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
-    for_bots = dataclasses.replace(period, open_times=copy.copy(period.open_times))
+    sites: dict[str, bool] = {}  # those with a measured wait, and whether it had opening hours
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
     junk = facts.find_unanswered_junk(database, period)
 
@@ -224,18 +222,22 @@ def read(
         if period.is_in_busy_hours(fact):
             add_question(fact)
         if counted := period.as_counted(fact):
-            measured = _measure(period, counted)
+            measured = _measure(counted)
             for tally in tallies:
                 tally.add(measured)
             total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
             has_sites = has_sites or fact.site != ""
+            if counted.has_duration and not sites.get(site := fact.hours_site()):
+                sites[site] = fact.rules.open_times[site].has_hours
         if agents and counted is fact:
             agents.add(measured)
         elif agents and period.as_counted(fact, "agent"):
-            agents.add(_measure(for_bots, fact))
+            agents.add(_measure(fact))
     for fact in facts.read_outlasting(database, period):
         add_question(fact)
-    open_hours = _find_open_hours(period)
+    rules_at = past_rules.read(database, period.deadlines)
+    sites = sites or {"": rules_at(period.days.boundaries[-1]).open_times[""].has_hours}
+    open_hours = _find_open_hours(period, rules_at, sites)
     return Overview(
         total=total.summarize("", ""),
         days=days.summarize(),
@@ -243,7 +245,7 @@ def read(
             [BusyHour(len(asked[day, hour]), (day, hour) in open_hours) for hour in range(24)]
             for day in range(7)
         ],
-        has_hours=any(open_time.has_hours for open_time in period.open_times.values()),
+        has_hours=any(sites.values()),
         per_agent=period.scope.per_agent,
         has_sites=has_sites,
         is_cut_off=period.lag_days > 0 and period.cutoff_ms() < period.days.boundaries[-1],
@@ -251,15 +253,19 @@ def read(
     )
 
 
-def _find_open_hours(period: Period) -> set[tuple[int, int]]:
-    """Return the hours of the week in which any site with a wait was open, or else the desk."""
-    open_times = list(period.open_times.values()) or [period.open_times[""]]
+def _find_open_hours(
+    period: Period, rules_at: past_rules.RulesAt, sites: Collection[str]
+) -> set[tuple[int, int]]:
+    """Return the hours of the week in which any of these sites was open."""
     boundaries = period.days.boundaries
     length = min(max(len(boundaries) - 1, 7), _MAX_SCHEDULE_DAYS) * DAY_MS + _HOUR_MS
     return {
         period.hour_of_week(start)
         for start in range(boundaries[-1] - length, boundaries[-1], _HOUR_MS)
-        if any(open_time.between(start, start + _HOUR_MS) for open_time in open_times)
+        if any(
+            rules_at(start + _HOUR_MS).open_times[site].between(start, start + _HOUR_MS)
+            for site in sites
+        )
     }
 
 
@@ -267,5 +273,5 @@ def read_groups(database: Database, period: Period, by: Grouping) -> list[Summar
     tallies = GroupTallies(by)
     for fact in facts.read(database, period, by=by):
         if counted := period.as_counted(fact, by):
-            tallies.add(_measure(period, counted))
+            tallies.add(_measure(counted))
     return tallies.summarize(database)
