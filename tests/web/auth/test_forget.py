@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.accounts import Person, address_for, ask, connected, cookie_of, data_of, error_of
 from tests.web.api.posting import post
-from tests.web.auth.test_link_access import (
+from tests.web.auth.links import (
     RIGHT,
     TYPO,
     get_identity,
