@@ -29,11 +29,14 @@ def woken_at() -> Any:
     first = message.select(message.create_time).where(
         message.conversation == table.id, message.seq == table.imported_seq + 1
     )
+    return Case(None, [(IS_IMPORTED & ~IS_DORMANT, fn.COALESCE(first, history_end(), 0))], 0)
+
+
+def history_end() -> Any:
+    """Return SQL for the first millisecond after a conversation's imported history."""
     origin = ImportOriginTable  # its version is the time of the last imported change
-    history_end = origin.select(fn.MAX(origin.case_version) + 1).where(
-        origin.name == table.customer
-    )
-    return Case(None, [(IS_IMPORTED & ~IS_DORMANT, fn.COALESCE(first, history_end, 0))], 0)
+    latest = origin.select(fn.MAX(origin.case_version) + 1)
+    return latest.where(origin.name == ConversationTable.customer)
 
 
 def last_import_ms(database: Database) -> int:
