@@ -28,6 +28,7 @@ from zmqchat.store.messages import (
     customer_profile,
     delivery_states,
     edits,
+    forgetting,
 )
 from zmqchat.store.outbound import answer_mails, event_queue
 
@@ -277,6 +278,8 @@ async def test_an_address_that_is_added_later_gets_the_answer(tmp_path, server):
         key = customer_profile.address_key(services.store.name_hash, "ann@example.com")
         await services.store.write(customer_profile.unsubscribe, key)
         assert data_of(await ask(path, ann, body))["unsubscribed"] is True
+        await services.store.write(forgetting.forget, ann.user, is_visitor=False)  # only links end
+        assert data_of(await ask(f"{path}/contact", ann))["unsubscribed"] is True
         key = customer_profile.address_key(services.store.name_hash, "other@example.com")
         await services.store.write(customer_profile.unsubscribe, key)
         sent_ms = await services.store.time_ms()

@@ -325,12 +325,6 @@ def _select_newest(conversation: str, limit: int) -> Any:
     return query.order_by(MessageTable.seq.desc()).limit(limit)
 
 
-def was_sent_since(database: Database, conversation: str, since_ms: int) -> bool:
-    table = DeliveryStateTable
-    is_sent = (table.state == DeliveryState.SENT.value) & (table.at >= since_ms)
-    return bool(_select((ConversationTable.customer == conversation) & is_sent).exists(database))
-
-
 def read_by_id(database: Database, ids: Collection[int]) -> dict[int, DeliveryReport]:
     return _read(database, _select(DeliveryStateTable.id.in_(list(ids)))) if ids else {}
 

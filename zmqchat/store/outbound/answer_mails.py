@@ -120,11 +120,24 @@ def _select_last_reason(customer: str) -> Any:
     return query.order_by(MessageTable.seq.desc()).limit(1)
 
 
-def has_bounced_since(database: Database, customer: str, since_ms: int) -> bool:
-    """Whether the last attempt since then found no such address, even if the answer is read."""
+def _select_attempts(customer: str, recipient_hash: str, since_ms: int) -> Any:
+    """Select the attempts to one address. Those without a hash count from ``since_ms``."""
     table = DeliveryStateTable
+    is_recent = table.recipient_hash.is_null() & (table.at >= since_ms)
     query = table.select(table.reason).join(MessageTable).join(ConversationTable)
-    query = query.where(ConversationTable.customer == customer, _IS_MAIL, table.at >= since_ms)
+    return query.where(
+        ConversationTable.customer == customer, (table.recipient_hash == recipient_hash) | is_recent
+    )
+
+
+def was_sent(database: Database, customer: str, recipient_hash: str, since_ms: int) -> bool:
+    query = _select_attempts(customer, recipient_hash, since_ms)
+    return bool(query.where(DeliveryStateTable.state == str(DeliveryState.SENT)).exists(database))
+
+
+def has_bounced(database: Database, customer: str, recipient_hash: str, since_ms: int) -> bool:
+    """Whether the last attempt to this address did not find it, even if the answer is read."""
+    query = _select_attempts(customer, recipient_hash, since_ms).where(_IS_MAIL)
     reason = query.order_by(MessageTable.seq.desc()).limit(1).scalar(database)
     return bool(reason == FailureReason.NO_SUCH_ADDRESS)
 

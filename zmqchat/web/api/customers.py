@@ -45,7 +45,7 @@ from zmqchat.store.db.prepared import reading_once
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.messages import customer_edits, customer_profile, delivery_states
+from zmqchat.store.messages import customer_edits, customer_profile
 from zmqchat.store.messages.customer_edits import CustomerEdit
 from zmqchat.store.outbound import answer_mails
 from zmqchat.web.auth.rights import Right
@@ -139,8 +139,9 @@ async def _is_unsubscribed(
     if not email or not await services.outbound.mailer.is_unsubscribed(email):
         return False
     # A visitor could otherwise find out about any address by typing it.
+    recipient = answer_mails.hash_recipient(services.store.name_hash, name, email)
     return is_agent or await services.store.read(
-        delivery_states.was_sent_since, name, edits.links_revoked_at
+        answer_mails.was_sent, name, recipient, edits.links_revoked_at
     )
 
 
@@ -172,7 +173,10 @@ class ContactStatusHandler(ApiHandler):
         email = email_for_customer(details, edits)
         if email.lower() != details.preferred_email.lower():
             email = ""
-        has_bounced = await store.read(answer_mails.has_bounced_since, name, edits.links_revoked_at)
+        recipient = answer_mails.hash_recipient(store.name_hash, name, details.preferred_email)
+        has_bounced = await store.read(
+            answer_mails.has_bounced, name, recipient, edits.links_revoked_at
+        )
         sent = await store.read(self.services.outbound.channels.read_sent, name)
         mailed = (seq for one in sent if not one.is_reply for seq in one.seqs)
         self.respond(
