@@ -167,14 +167,23 @@ def test_forgetting_a_conversation_leaves_no_data(visit: Visit) -> None:
     customer.sees("stored")
     visit.traffic.lets_out = lambda _wire, event: event["key"] != Key.MESSAGE
     customer.say("never stored")
+    customer.box.fill("a draft")
     customer.page.get_by_role("button", name="Settings").click()
     customer.page.get_by_role("button", name="Forget this conversation").click()
     question = customer.page.get_by_role("dialog")
+    expect(question.get_by_role("heading")).to_have_text("Forget this conversation")
     expect(question).to_contain_text("no longer open on any device")
     expect(question).to_contain_text("have not sent yet will be lost")
     user = customer.identity["user"]
+    held = []
+    customer.page.route("**/forget*", lambda route: held.append(route))  # noqa: PLW0108
+    question.get_by_role("button", name="Forget it").click()
+    expect(customer.page.locator(".notice:visible")).to_have_text("Connecting…")
+    assert "stored" not in customer.page.locator("main").inner_html()
+    expect(customer.page.locator("#text")).to_have_value("")
     with customer.page.expect_response("**/forget*") as ended:
-        question.get_by_role("button", name="Forget it").click()
+        wait_for(customer, 1, held)
+        held[0].continue_()
     assert ended.value.ok
     starts_over(customer, user)
 

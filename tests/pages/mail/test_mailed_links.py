@@ -22,7 +22,7 @@ from zmqchat.store.cases.case_events import Close
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import rating_tokens
 from zmqchat.store.db import nodes
-from zmqchat.store.messages import conversations, customer_profile
+from zmqchat.store.messages import conversations, customer_profile, forgetting
 from zmqchat.store.models import EventTable
 from zmqchat.store.notifications import alert_preferences
 
@@ -149,6 +149,21 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     expect(page.get_by_text("no longer has access to the earlier conversation")).to_be_visible()
     expect(page.get_by_text("Where is my order?")).to_have_count(0)
 
+    # Behind a link, *Forget* also ends the browser's visitor, whom the reload would show.
+    customer = CustomerPage(page)
+    customer.say("Do you sell tents?")
+    customer.sees("Do you sell tents?")
+    visitor = customer.identity["user"]
+    zoe = windows.peers.customer(staff.urls[0], "Zoe", "Is it blue?")
+    page.goto(rating_link(staff, zoe.user).partition("&")[0])
+    zoe.close()
+    page.get_by_role("button", name="Continue", exact=True).click()
+    customer.sees("Is it blue?")
+    with page.expect_navigation():
+        customer.forget()
+    expect(customer.box).to_be_visible()
+    assert customer.identity["user"] != visitor
+
 
 def test_the_link_of_a_reply_can_only_rate(windows, staff):
     ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
@@ -214,3 +229,24 @@ def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff)
     for token in tokens:
         headers = {"Authorization": f"Bearer {token}"}
         assert page.request.get(f"{mailing_staff.urls[0]}/api/me", headers=headers).ok
+
+    # An ended identity in the storage does not count as *Remember me*.
+    windows.expected_error = re.compile("status of 401")
+    page.goto(f"{mailing_staff.urls[0]}/mail")
+    with mailing_staff.transactions() as transactions:
+        forgetting.forget(transactions, user, is_visitor=True)
+    page.goto("about:blank")
+    page.goto(rating_link(mailing_staff, user, iat=int(time.time()) + 5).partition("&")[0])
+    page.get_by_role("button", name="Continue", exact=True).click()
+    customer.sees("hello from Ina")
+    assert customer.identity["token"] == tokens[-1]
+
+    # *Back* does not refill her address for the next visitor.
+    expect(page.locator("#reach-email")).to_have_value("right@example.com")
+    page.goto(f"{mailing_staff.urls[0]}/mail")
+    page.evaluate("localStorage.clear(), sessionStorage.clear()")
+    page.context.clear_cookies()
+    page.go_back()
+    expect(customer.box).to_be_visible()
+    expect(page.locator("#reach-email")).to_have_attribute("autocomplete", "email")
+    expect(page.locator("#reach-email")).to_have_value("")

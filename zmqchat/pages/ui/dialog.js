@@ -40,7 +40,7 @@ export function chooseDialog(text, { yes, no = "", other = "", title = "", isDes
     "question",
     title && make("h2", "", title),
     make("p", "", text),
-    make("div", "answers", cancel, other && makeButton(other, "other", "quiet"), confirm),
+    make("div", "answers", cancel, other && makeButton(other, "other", ""), confirm),
   );
   form.method = "dialog";
   const dialog = make("dialog", "", form);
