@@ -134,7 +134,7 @@ def find_unset(annotation):
 
 
 def test_all_exported_types_are_plain_data():
-    assert list(find_unset(Head)) == ["Case.blocked"]
+    assert list(find_unset(Head)) == ["Case.blocked", "Case.promised_until"]
     exported = [one for one in vars(client).values() if isinstance(one, type)]
     assert [field for one in exported for field in find_unset(one)] == []
 

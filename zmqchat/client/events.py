@@ -60,9 +60,10 @@ class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Case(cases.Case, frozen=True):
-    """The state of a case, as plain data: a flag that the node omits is False."""
+    """The state of a case, as plain data: a field that the node omits is False or empty."""
 
     blocked: bool = False
+    promised_until: str = ""
 
 
 class Welcome(server_events.Welcome):
