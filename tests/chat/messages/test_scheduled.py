@@ -58,6 +58,7 @@ async def test_scheduled_message_reaches_both_nodes_when_due(tmp_path: Path) -> 
 async def test_scheduled_answer_leaves_a_later_question_waiting(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, _, _):
         customer = await here.enter("u1")
+        await here.store.write(accounts.save_customer, "u1", "u1")
         await here.scheduled.send(Send("later", DESK, "u1", "c1"), identity_of(DESK), now_ms())
         await here.say(customer, "question")
         await customer.shows(["question"])
@@ -120,6 +121,7 @@ async def nothing_left(folder: Path) -> None:
 async def test_only_a_final_cancel_stops_a_late_request(tmp_path: Path, has_arrived: bool) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         agent = identity_of(DESK)
+        await here.store.write(accounts.save_customer, "u1", "u1")
         send = Send("later", DESK, "u1", "c1")
         if has_arrived:
             await here.scheduled.send(send, agent, now_ms() + HOUR_MS)
@@ -137,6 +139,7 @@ async def test_only_a_final_cancel_stops_a_late_request(tmp_path: Path, has_arri
 async def test_a_message_that_was_cancelled_too_late_stays_a_duplicate(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, _, _):
         agent = identity_of(DESK)
+        await here.store.write(accounts.save_customer, "u1", "u1")
         send = Send("now", DESK, "u1", "c1")
         await here.scheduled.send(send, agent)
         with pytest.raises(Refused, match=ErrorCode.DELIVERED.text):
