@@ -17,7 +17,7 @@ PARAMETERS = {
 }
 DAYS = "from=2026-12-20&to=2027-01-04"  # when the stores were written
 PERIOD = f"{DAYS}&counting=team&incoming=1"  # the last release needs these for the page's figures
-FIGURES = ("conversations", "target", "unanswered", "wait")
+FIGURES = ("conversations", "unanswered", "wait")  # "target" also lists overdue waits now
 QUERIES = {
     "/api/conversations": [
         *(f"list={name}" for name in ("waiting", "snoozed", "mine", "all")),

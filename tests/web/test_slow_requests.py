@@ -73,10 +73,10 @@ async def test_a_running_report_delays_no_search_and_ends_early(tmp_path, monkey
     released = threading.Event()
     to_facts = facts._to_facts
 
-    def pause_after_query(kind, rows):
+    def pause_after_query(*args):
         queries.append(kind)
         released.wait(2 * PATIENCE_S)
-        return to_facts(kind, rows)
+        return to_facts(*args)
 
     monkeypatch.setattr(facts, "_to_facts", pause_after_query)
     async with world(tmp_path) as here:

@@ -89,17 +89,15 @@ class Fact(msgspec.Struct, gc=False):
     has_marks: bool = False  # its conversation has a `WaitMark`
     is_thanks: bool = False  # a running wait that has only thanks
     target_since: int | None = None  # when its target began to run; by default, ``since``
+    hours_site: str = ""  # the site whose opening hours apply
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
 
     @property
     def has_duration(self) -> bool:
         return self.kind in _WITH_DURATION and self.is_timed
 
-    def hours_site(self) -> str:
-        return self.site or self.rules.get_site(self.customer)
-
     def waited_ms(self) -> int:
-        return self.rules.open_times[self.hours_site()].between(self.since, self.at)
+        return self.rules.open_times[self.hours_site].between(self.since, self.at)
 
     def is_late(self) -> bool:
         """Whether a wait has missed its target. Past reply windows are not stored."""
@@ -133,11 +131,8 @@ class Period:
     lag_days: int = 0  # count only up to this time of day, that many days ago
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
-    def as_counted(self, fact: Fact, by: Grouping | None = None) -> Fact | None:
-        """Return a fact as it counts in the figures, or None if it is not part of them.
-
-        A bot's work counts only in its own row, but it does not undo a target that the team missed.
-        """
+    def _as_counted(self, fact: Fact, by: Grouping | None = None) -> Fact | None:
+        """A bot's work counts only in its own row, but does not undo a missed target."""
         if fact.is_junk:
             return None
         if fact.kind is FactKind.WAITING:
@@ -149,9 +144,15 @@ class Period:
             fact = msgspec.structs.replace(fact, kind=FactKind.OTHER_END)
         return fact if fact.kind is not FactKind.OTHER_END or fact.is_late() else None
 
-    def is_in_busy_hours(self, fact: Fact) -> bool:
-        is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
-        return is_asked_here and fact.kind in QUESTIONS and not fact.is_junk
+    def select_counted(self, batch: Iterable[Fact], by: Grouping | None = None) -> list[Fact]:
+        """Return the facts that are part of the figures, as they count there."""
+        return [counted for fact in batch if (counted := self._as_counted(fact, by))]
+
+    def select_questions(self, batch: Iterable[Fact]) -> list[Fact]:
+        """Return the waits that began in this period, whoever ended them."""
+        start, end = self.days.boundaries[0], self.days.boundaries[-1]
+        waits = (fact for fact in batch if fact.kind in QUESTIONS and not fact.is_junk)
+        return [fact for fact in waits if start <= fact.since < end]
 
     def cutoff_ms(self) -> float:
         now = datetime.datetime.fromtimestamp(self.now_ms / 1000, self.zone)
@@ -172,27 +173,26 @@ def read(
     kinds: Collection[FactKind] = frozenset(FactKind),
     by: Grouping | None = None,
     began_before: int | None = None,
-) -> Iterator[Fact]:
-    """Yield the facts of these kinds. They have their labels only if ``by`` is "label"."""
+) -> Iterator[list[Fact]]:
+    """Yield batches of these kinds of facts. They have their labels only if ``by`` is "label"."""
     stored = _read_stored(database, period, kinds, by, began_before)
     cutoff_ms = period.cutoff_ms() if period.lag_days else math.inf
     for batch in stored:
-        marked = {fact.customer for fact in batch if fact.has_marks}
-        clock = WaitClock(wait_marks.read(database, marked))
-        for fact in batch:
-            if fact.has_marks and fact.kind is FactKind.TOPIC:  # only a mail's arrival applies
+        marked = [fact for fact in batch if fact.has_marks and fact.kind not in RATINGS]
+        clock = WaitClock(wait_marks.read(database, {fact.customer for fact in marked}))
+        for fact in marked:
+            if fact.kind is FactKind.TOPIC:  # only a mail's arrival applies
                 fact.since = clock.start(fact.customer, fact.since, fact.since)
-            elif fact.has_marks and fact.kind not in RATINGS:
+            else:
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
                 fact.target_since = clock.target_start(fact.rules, *wait)
-            if fact.at <= cutoff_ms:
-                yield fact
+        yield [fact for fact in batch if fact.at <= cutoff_ms]
 
 
 def read_outlasting(
     database: Database, period: Period, by: Grouping | None = None
-) -> Iterator[Fact]:
+) -> Iterator[list[Fact]]:
     """Yield the waits that began in a period but outlasted it."""
     # A question before the cutoff counts, whenever it was answered.
     end_ms = min(period.days.boundaries[-1], round(period.cutoff_ms()) + 1)
@@ -202,9 +202,8 @@ def read_outlasting(
     first = datetime.datetime.fromtimestamp(end_ms // 1000, period.zone).date()
     days = sources.days_between(first, first + datetime.timedelta(count - 1), period.zone)
     later = dataclasses.replace(period, days=days, lag_days=0)
-    for fact in read(database, later, QUESTIONS, by, end_ms):
-        if period.is_in_busy_hours(fact) and fact.since < end_ms <= fact.at:
-            yield fact
+    for batch in read(database, later, QUESTIONS, by, end_ms):
+        yield [fact for fact in period.select_questions(batch) if fact.since < end_ms <= fact.at]
 
 
 def find_unanswered_junk(database: Database, period: Period) -> set[int]:
@@ -300,6 +299,7 @@ def _to_facts(rows: Iterable[tuple[Any, ...]], rules_at: past_rules.RulesAt) -> 
                 _KINDS[kind], rules_at(at), row_id, start, start, at, *columns
             )
             fact.is_timed = fact.is_timed and since is not None
+            fact.hours_site = fact.site or fact.rules.get_site(fact.customer)
         if label is not None:
             found[row_id].labels += (str(label),)
     return list(found.values())

@@ -101,13 +101,14 @@ def read(
 ) -> ConversationListing:
     """List the longest waits, missed targets or bad ratings first, then the newest."""
     figure, by, key, hour_of_week = selection
-    found: Iterable[Fact] = facts.read(database, period, _KINDS[figure], by)
+    kinds = _KINDS[figure]
+    batches = facts.read(database, period, kinds, by)
     if figure == "busy":  # the busy hours count questions, also if a bot answered
         outlasting = facts.read_outlasting(database, period, by)
-        found = itertools.chain(filter(period.is_in_busy_hours, found), outlasting)
+        batches = itertools.chain(map(period.select_questions, batches), outlasting)
     else:
-        counted_facts = filter(None, (period.as_counted(fact, by) for fact in found))
-        found = (fact for fact in counted_facts if fact.kind in _KINDS[figure])
+        batches = (period.select_counted(batch, by) for batch in batches)
+    found: Iterable[Fact] = (fact for batch in batches for fact in batch if fact.kind in kinds)
     found = (
         fact
         for fact in found
@@ -163,6 +164,7 @@ def read_overdue(
             agent=entry.assignee if period.scope.per_agent else None,
             team=None,
             has_bot=False,
+            hours_site=rules.get_site(entry.conversation),
             target_since=clock.target_start(rules, entry.conversation, entry.since, entry.now_ms),
         )
         for entry in entries

@@ -6,11 +6,12 @@ import array
 import bisect
 import collections
 import math
-from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import TypeVar
 
 import msgspec
 
+from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics import facts
 from zmqchat.features.statistics.facts import Fact, FactKind, Grouping, Period
@@ -21,6 +22,8 @@ from zmqchat.store.settings import past_rules
 
 _HOUR_MS = 3600_000
 _MAX_SCHEDULE_DAYS = 28  # enough to see past days off
+
+_Item = TypeVar("_Item")
 
 
 class Summary(msgspec.Struct, rename="camel"):
@@ -64,7 +67,7 @@ class Overview(msgspec.Struct, rename="camel"):
     omitted_junk: int  # the conversations that were left out as junk
 
 
-class _MeasuredFact(NamedTuple):
+class _MeasuredFact(msgspec.Struct, gc=False):
     """A fact with the values that are expensive to compute."""
 
     fact: Fact
@@ -72,9 +75,14 @@ class _MeasuredFact(NamedTuple):
     is_late: bool
 
 
-def _measure(fact: Fact) -> _MeasuredFact:
-    waited_ms = fact.waited_ms() if fact.has_duration else None
-    return _MeasuredFact(fact, waited_ms, fact.is_late())
+def _measure(counted: list[Fact]) -> Iterator[list[_MeasuredFact]]:
+    """Yield a list for each kind. Tallies count such lists much faster than single facts."""
+    for kind in {fact.kind for fact in counted}:
+        yield [
+            _MeasuredFact(fact, fact.waited_ms() if fact.has_duration else None, fact.is_late())
+            for fact in counted
+            if fact.kind is kind
+        ]
 
 
 def _median(values: Sequence[int]) -> int | None:
@@ -96,17 +104,16 @@ class _Tally:
         self._within_target = self._missed_target = 0
         self.is_bot = False
 
-    def add(self, measured: _MeasuredFact) -> None:
-        fact, waited_ms, is_late = measured
-        self._missed_target += is_late
-        if fact.kind is FactKind.ANSWERED:
-            self._answered.append(fact.conversation)
-            if not fact.is_timed:
-                return
-            self._within_target += not is_late
-        self._counts[fact.kind] += 1
-        if waited_ms is not None:
-            (self._times_to_done if fact.kind is FactKind.TOPIC else self._waits).append(waited_ms)
+    def add(self, same_kind: list[_MeasuredFact]) -> None:
+        kind = same_kind[0].fact.kind
+        durations = [one.waited_ms for one in same_kind if one.waited_ms is not None]
+        late = sum([one.is_late for one in same_kind])
+        (self._times_to_done if kind is FactKind.TOPIC else self._waits).extend(durations)
+        self._missed_target += late
+        if kind is FactKind.ANSWERED:
+            self._answered.extend([one.fact.conversation for one in same_kind])
+            self._within_target += len(durations) - late
+        self._counts[kind] += len(durations if kind is FactKind.ANSWERED else same_kind)
 
     def summarize(self, key: str, name: str) -> Summary:
         waits, counts = sorted(self._waits), self._counts
@@ -136,8 +143,8 @@ class _PeriodTally(_Tally):
         super().__init__()
         self._incoming = array.array("q")
 
-    def add_question(self, fact: Fact) -> None:
-        self._incoming.append(fact.conversation)
+    def add_questions(self, questions: list[Fact]) -> None:
+        self._incoming.extend([fact.conversation for fact in questions])
 
     def summarize(self, key: str, name: str) -> Summary:
         summary = super().summarize(key, name)
@@ -153,14 +160,21 @@ class DayTallies:
         self._starts = period.days.boundaries[:-1:step]
         self._tallies = [_PeriodTally() for _ in self._starts]
 
-    def add(self, measured: _MeasuredFact) -> None:
-        self._get_tally(measured.fact.at).add(measured)
+    def add(self, same_kind: list[_MeasuredFact]) -> None:
+        for tally, part in self._split(same_kind, [one.fact.at for one in same_kind]):
+            tally.add(part)
 
-    def add_question(self, fact: Fact) -> None:
-        self._get_tally(fact.since).add_question(fact)
+    def add_questions(self, questions: list[Fact]) -> None:
+        for tally, part in self._split(questions, [fact.since for fact in questions]):
+            tally.add_questions(part)
 
-    def _get_tally(self, ms: int) -> _PeriodTally:
-        return self._tallies[bisect.bisect_right(self._starts, ms) - 1]
+    def _split(
+        self, items: list[_Item], times: list[int]
+    ) -> list[tuple[_PeriodTally, list[_Item]]]:
+        parts = collections.defaultdict(list)
+        for item, ms in zip(items, times, strict=True):
+            parts[bisect.bisect_right(self._starts, ms) - 1].append(item)
+        return [(self._tallies[index], part) for index, part in parts.items()]
 
     def summarize(self) -> list[Summary]:
         return [
@@ -176,12 +190,14 @@ class GroupTallies:
         self._by = by
         self._tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
 
-    def add(self, measured: _MeasuredFact) -> None:
-        fact, is_by_agent = measured.fact, self._by == "agent"
-        for key in fact.group_keys(self._by):
-            tally = self._tallies[key]
-            tally.is_bot = is_by_agent and bool(fact.has_bot)
-            tally.add(measured)
+    def add(self, same_kind: list[_MeasuredFact]) -> None:
+        parts = collections.defaultdict(list)
+        for one in same_kind:
+            for key in one.fact.group_keys(self._by):
+                parts[key].append(one)
+        for key, part in parts.items():
+            self._tallies[key].is_bot = self._by == "agent" and bool(part[0].fact.has_bot)
+            self._tallies[key].add(part)
 
     def summarize(self, database: Database) -> list[Summary]:
         """Return the figures of each group that has any, the one with most conversations first."""
@@ -207,37 +223,35 @@ def read(
     by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
     agents = groups.get("agent")
     tallies = [*by_time, *(group for group in groups.values() if group is not agents)]
-    sites: dict[str, bool] = {}  # those with a measured wait, and whether it had opening hours
+    used: set[tuple[DeadlineRules, str]] = set()  # the rules and site of each measured wait
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
     junk = facts.find_unanswered_junk(database, period)
 
-    def add_question(fact: Fact) -> None:
-        asked[period.hour_of_week(fact.since)].add(fact.conversation)
+    def add_questions(questions: list[Fact]) -> None:
+        for fact in questions:
+            asked[period.hour_of_week(fact.since)].add(fact.conversation)
         for tally in by_time:
-            tally.add_question(fact)
+            tally.add_questions(questions)
 
-    for fact in facts.read(database, period, by="label" if "label" in groups else None):
-        if fact.is_junk:
-            junk.add(fact.conversation)
-        if period.is_in_busy_hours(fact):
-            add_question(fact)
-        if counted := period.as_counted(fact):
-            measured = _measure(counted)
-            for tally in tallies:
+    for batch in facts.read(database, period, by="label" if "label" in groups else None):
+        junk.update([fact.conversation for fact in batch if fact.is_junk])
+        add_questions(period.select_questions(batch))
+        counted = period.select_counted(batch)
+        has_bots = any(fact.has_bot for fact in batch)  # then the agents' rows count other facts
+        for measured in _measure(counted):
+            for tally in [*tallies, agents] if agents and not has_bots else tallies:
                 tally.add(measured)
-            total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
-            has_sites = has_sites or fact.site != ""
-            if counted.has_duration and not sites.get(site := fact.hours_site()):
-                sites[site] = fact.rules.open_times[site].has_hours
-        if agents and counted is fact:
-            agents.add(measured)
-        elif agents and period.as_counted(fact, "agent"):
-            agents.add(_measure(fact))
-    for fact in facts.read_outlasting(database, period):
-        add_question(fact)
+        if agents and has_bots:
+            for measured in _measure(period.select_counted(batch, "agent")):
+                agents.add(measured)
+        total.is_bot |= period.scope.agent is not None and has_bots and bool(counted)
+        has_sites = has_sites or any(fact.site for fact in counted)
+        used.update([(fact.rules, fact.hours_site) for fact in counted if fact.has_duration])
+    for questions in facts.read_outlasting(database, period):
+        add_questions(questions)
     rules_at = past_rules.read(database, period.deadlines)
-    sites = sites or {"": rules_at(period.days.boundaries[-1]).open_times[""].has_hours}
-    open_hours = _find_open_hours(period, rules_at, sites)
+    used = used or {(rules_at(period.days.boundaries[-1]), "")}
+    open_hours = _find_open_hours(period, rules_at, {site for _, site in used})
     return Overview(
         total=total.summarize("", ""),
         days=days.summarize(),
@@ -245,7 +259,7 @@ def read(
             [BusyHour(len(asked[day, hour]), (day, hour) in open_hours) for hour in range(24)]
             for day in range(7)
         ],
-        has_hours=any(sites.values()),
+        has_hours=any(rules.open_times[site].has_hours for rules, site in used),
         per_agent=period.scope.per_agent,
         has_sites=has_sites,
         is_cut_off=period.lag_days > 0 and period.cutoff_ms() < period.days.boundaries[-1],
@@ -271,7 +285,7 @@ def _find_open_hours(
 
 def read_groups(database: Database, period: Period, by: Grouping) -> list[Summary]:
     tallies = GroupTallies(by)
-    for fact in facts.read(database, period, by=by):
-        if counted := period.as_counted(fact, by):
-            tallies.add(_measure(counted))
+    for batch in facts.read(database, period, by=by):
+        for measured in _measure(period.select_counted(batch, by)):
+            tallies.add(measured)
     return tallies.summarize(database)
