@@ -74,7 +74,7 @@ async def test_a_running_report_delays_no_search_and_ends_early(tmp_path, monkey
     to_facts = facts._to_facts
 
     def pause_after_query(*args):
-        queries.append(kind)
+        queries.append(args)
         released.wait(2 * PATIENCE_S)
         return to_facts(*args)
 
