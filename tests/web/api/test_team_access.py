@@ -71,6 +71,7 @@ def bodies_for(operation, user):
         "postRedirectMail": [{"address": "other@example.com"}],
         "postSpam": [{}],
         "postNotSpam": [{}],
+        "postForget": [{}, {"notMine": True}],
         "postTopicLabels": [{"add": [1]}, {"remove": [1]}],
         "postFileUpload": ["text"],
         "postMessageChange": [{"act": "withdraw"}],
