@@ -167,6 +167,9 @@ class RunningNode:
         self.jobs.add(
             *maintenance_tasks(services.store, services.settings.file_config),
             id_task(services.store, self.record),
+            services.settings.rules_check_task(
+                lambda: all(self.record.number < peer for peer in services.cluster.peers.running)
+            ),
             repair.task,
             DateKeeper(services.store).task,
             self._timed_worker.poll_task,

@@ -29,6 +29,8 @@ log = logging.getLogger(__name__)
 
 RELOAD_JOB = "reload the settings"
 POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh frame was lost
+RULES_CHECK_JOB = "check the recorded targets"
+RULES_CHECK_INTERVAL_S = 60.0
 
 
 class LiveSettings:
@@ -110,6 +112,19 @@ class LiveSettings:
                 with contextlib.suppress(StoreUnavailable):  # the next poll tries again
                     await self._store.write(past_rules.record, self.config)
                     self._recorded_rules = inputs
+
+    def rules_check_task(self, is_responsible: Callable[[], bool]) -> PeriodicTask:
+        """Return the task that ends the recorded rules of a node with another nodes.yaml.
+
+        Only one node may be responsible; otherwise nodes that disagree would add rows forever.
+        """
+
+        async def check() -> None:
+            if is_responsible() and not await self._store.read(past_rules.is_newest, self.config):
+                self._recorded_rules = None
+                await self.refresh()
+
+        return PeriodicTask(RULES_CHECK_JOB, check, lambda: RULES_CHECK_INTERVAL_S)
 
     async def store_refresh_token(self, account: MailAccount, token: str) -> None:
         """Store a rotated token. Nodes load it with their next poll, without `on_change`."""

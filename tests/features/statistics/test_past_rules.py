@@ -2,12 +2,17 @@
 
 import asyncio
 import datetime
+from unittest import mock
 
 import pytest
 
 from tests.settings.admin import admin_node
+from tests.store.settings.test_past_rules import with_target
 from tests.store.stores import TempSqlite, draft, store_draft
+from zmqchat.cluster.peers import Peers
 from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
+from zmqchat.settings.live import RULES_CHECK_JOB
+from zmqchat.store.settings import past_rules
 
 MINUTE_MS = 60_000
 
@@ -51,3 +56,20 @@ async def test_new_values_apply_only_to_later_answers(tmp_path):
         assert await figures(admin) == (5, 7, 0)
         await admin.change("support/-", {"hours.closed": []})
         assert await figures(admin) == (5, 7, 0)
+
+
+async def test_one_node_ends_the_values_of_a_node_that_has_left(tmp_path):
+    db = TempSqlite(tmp_path)
+    async with admin_node(tmp_path, desk=DeskConfig(targets=AnswerTargets(chat_s=60))) as admin:
+
+        async def rows_after_check():
+            await admin.node.jobs.run(RULES_CHECK_JOB)
+            return len(db.run("SELECT id FROM past_rules"))
+
+        await answer_after_ten_minutes(admin, db, "u1")
+        await admin.store.write(past_rules.record, with_target(900))
+        with mock.patch.object(Peers, "running", [admin.node.record.number - 1]):
+            assert await rows_after_check() == 3  # the node with the lowest number decides
+        assert [await rows_after_check(), await rows_after_check()] == [4, 4]
+        await answer_after_ten_minutes(admin, db, "u2")
+        assert await figures(admin) == (0, 2, 10)

@@ -65,6 +65,11 @@ def read(database: Database, current: DeadlineRules) -> RulesAt:
     return lambda ms: decode(versions[bisect.bisect_left(changes, ms)][1])
 
 
+def is_newest(database: Database, config: Config) -> bool:
+    """Whether the newest version has these values."""
+    return [value for _, value in _read_versions(database)[-1:]] == [_encode(config)]
+
+
 def record(transactions: Transactions, config: Config) -> None:
     """Let these values apply from now on, unless they already do."""
     table, database, value = PastRulesTable, transactions.database, _encode(config)
