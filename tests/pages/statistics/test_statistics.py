@@ -127,6 +127,9 @@ def test_figures_open_their_conversations(windows, staff):
     page.go_back()
     expect(panel.get_by_role("link", name="Kim")).to_be_visible()
     page.locator("#listing-close").click()
+    page.locator("#totals").get_by_role("button", name="Within target").click()
+    expect(page.locator("#listing-subtitle")).to_contain_text("Within target 1 of 1")
+    page.locator("#listing-close").click()
     for place in "#totals", "#days", "#busy", "#breakdown":
         figure = page.locator(f"{place} button").first
         figure.press("Enter")

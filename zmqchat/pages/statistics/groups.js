@@ -111,15 +111,16 @@ function show(table) {
  * @param {Summary} row
  */
 function makeRow({ report: { filters, total }, by }, row) {
-  const { key } = row;
+  const { key, withinTarget, missedTarget } = row;
   const name = by === "agent" ? staffName(row.name) : row.name;
   const title = by === "team" ? getTeamName(key) : by === "channel" ? kindName(key) : name;
   const partName = key === "" ? t(GROUPINGS[by].none) : title;
   const isBot = row.isBot || total.isBot;
   const cells = METRICS.map((metric) => {
     const [{ figure }, text] = [metric, formatMetric(metric, row)];
+    const selection = { figure, filters, part: { by, key }, partName, withinTarget, missedTarget, isBot };
     const value = hasConversations(metric, row)
-      ? openOnClick(make("button", "", text), () => ({ figure, filters, part: { by, key }, partName, isBot }))
+      ? openOnClick(make("button", "", text), () => selection)
       : make("span", "plain", metric === SATISFACTION ? "" : text);
     const cell = make("div", "figure", value);
     if (metric === CONVERSATIONS) cell.prepend(makeShare(row.isBot ? 0 : row.conversations, total.conversations));

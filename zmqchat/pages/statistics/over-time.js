@@ -101,5 +101,6 @@ function makeTile(metric, { filters, total, hasHours }, previous) {
     value: formatMetric(metric, total),
     ...describeChange(metric, total, previous.total),
   });
-  return openOnClick(tile, () => ({ figure: metric.figure, filters, isBot: total.isBot }));
+  const { withinTarget, missedTarget, isBot } = total;
+  return openOnClick(tile, () => ({ figure: metric.figure, filters, withinTarget, missedTarget, isBot }));
 }
