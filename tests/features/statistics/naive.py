@@ -63,7 +63,7 @@ class Chat:
 
 @dataclasses.dataclass(eq=False)
 class Fact:
-    """A wait ("waiting", "answer" or "unanswered"), a closed "topic", or "good" or "bad"."""
+    """A wait ("waiting", "answer", "unanswered" or "waived"), a "topic", "good" or "bad"."""
 
     chat: Chat
     kind: str
@@ -91,7 +91,7 @@ class Fact:
     @property
     def has_verdict(self) -> bool:
         """Every answer is judged, and so is everybody else who waited beyond the deadline."""
-        is_wait = self.kind in ("waiting", "unanswered", "left to a bot")
+        is_wait = self.kind in ("waiting", "unanswered", "waived", "left to a bot")
         return self.kind == "answer" or (is_wait and self.is_late)
 
     @property
@@ -132,8 +132,9 @@ class Books:
         if who != BOT or not chat.answered_by:
             chat.answered_by = who
 
-    def close(self, chat: Chat, who: str) -> None:
-        self._end_wait(chat, "unanswered", who)
+    def close(self, chat: Chat, who: str, *, needs_no_answer: bool = False) -> None:
+        self._record_snooze(chat)
+        self._end_wait(chat, "waived" if needs_no_answer else "unanswered", who)
         self._add(chat, "topic", chat.topic_since, who)
         chat.topic_since, chat.snoozed_at = None, 0
 

@@ -15,8 +15,9 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import listing, report
 from zmqchat.features.statistics.facts import Period
 from zmqchat.features.statistics.listing import Selection
-from zmqchat.features.statistics.sources import UNFILTERED, days_between
+from zmqchat.features.statistics.sources import ReportScope, days_between
 
+UNFILTERED = ReportScope()
 SHOP_HOURS = {"shop": Hours(time_zone="UTC", mon="9:00-17:00", fri="9:00-17:00")}
 
 

@@ -176,8 +176,10 @@ class Week:
 
     async def _close(self, chat: Chat, who: str = "") -> None:
         who = who or self.rng.choice(AGENTS)
-        await self.shop.act(chat.name, who, "done")
-        self.books.close(chat, who)
+        is_waived = who != BOT and self.rng.random() < 0.3
+        options = {"noAnswerNeeded": True} if is_waived else {}
+        await self.shop.act(chat.name, who, "done", **options)
+        self.books.close(chat, who, needs_no_answer=is_waived)
 
     async def _snooze(self, chat: Chat) -> None:
         until = self.books.now + self.rng.randint(600, DAY)

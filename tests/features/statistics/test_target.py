@@ -36,6 +36,11 @@ STORIES = {
     "ask done later": (0, 0),
     "ask robo later": (0, 0),
     "ask snooze later": (0, 0),
+    "ask snooze later done": (0, 0),
+    "ask snooze later reopen done": (0, 0),
+    "ask snooze later reopen": (0, 0),
+    "ask snooze reopen later": (0, 1),
+    "ask later snooze reopen done": (0, 1),
     "ask anna later": (1, 0),
     "ask later": (0, 1),
     "ask later anna": (0, 1),
@@ -47,7 +52,12 @@ STORIES = {
     "ask later robo-done": (0, 1),
     "ask later spam": (0, 0),
     "ask later block": (0, 0),
-    "ask later waive": (0, 0),
+    "ask waive later": (0, 0),
+    "ask later waive": (0, 1),
+    "ask later snooze waive": (0, 1),
+    "ask anna thank later waive": (1, 0),
+    "ask anna thank later waive ask anna": (2, 0),
+    "ask anna thank ask later waive": (1, 1),
     "ask anna thank later": (1, 0),
     "ask anna thank later done": (1, 0),
     "ask anna thank ask later": (1, 1),
@@ -68,6 +78,7 @@ TOPIC_STORIES = {
     "anna done": (1, None),
     "ask robo-done": (0, None),
     "ask duplicate": (0, None),
+    "anna ask anna done expire": (1, None),
     "ask done ask spam": (1, 1),
     "ask done block": (0, None),
 }
@@ -85,6 +96,10 @@ async def test_closed_topics(db, story):
     assert (total.topics_closed, total.usual_time_to_done_ms) == (count, seconds and seconds * 1000)
 
 
+async def test_no_answer_needed_is_not_closed_without_an_answer(db):
+    assert (await play(db, "ask later waive")).unanswered == 0
+
+
 async def play(db, story):
     """Return the total, after comparing it and each agent's row with their lists."""
     now = ms(DAY)
@@ -95,6 +110,8 @@ async def play(db, story):
             now += 1000
             if step == "later":
                 now += 24 * HOUR_MS
+            elif step == "expire":
+                db.run("DELETE FROM message WHERE seq = 1")
             elif step in ACTIONS:
                 await store.write(cases.act, "zoe", ACTIONS[step])
             elif step in TEXTS:

@@ -1,12 +1,13 @@
 """Properties of the rules that need no database; `test_case_stories` has their combinations."""
 
 import pytest
+from msgspec.structs import replace
 
 from zmqchat.errors import Refused
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases import case_rules
 from zmqchat.store.cases.case_rules import TYPING_HOLD_MS, decide
-from zmqchat.store.cases.case_state import Author, CaseState, Change
+from zmqchat.store.cases.case_state import Author, CaseState, Change, MarkKind, WaitMark
 from zmqchat.store.db.records import Revision
 
 ANNA = Author("anna", "Anna")
@@ -47,4 +48,6 @@ def test_closing_without_need_for_an_answer_can_be_undone():
         closed = decide(case, events.Close(ANNA, needs_no_answer=True), NOW_MS + 1)
         assert [wait.reason for wait in closed.case.waits] == ["thanks"]
         assert closed.entry.reason == "no_answer_needed"
-        assert decide(closed.case, events.Reopen(ANNA), NOW_MS + 2).case == waiting
+        reopened = decide(closed.case, events.Reopen(ANNA), NOW_MS + 2).case
+        snoozes = {WaitMark(MarkKind.SNOOZE, NOW_MS - 5, NOW_MS, NOW_MS + 1)} if case.snooze else ()
+        assert reopened == replace(waiting, marks=frozenset(snoozes))

@@ -23,7 +23,8 @@ from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSou
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_history, topics, wait_marks
-from zmqchat.store.cases.thanks import may_be_thanks
+from zmqchat.store.cases.case_state import WaitEnd
+from zmqchat.store.cases.thanks import is_question, is_thanks, may_be_thanks
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -87,7 +88,7 @@ class Fact(msgspec.Struct, gc=False):
     is_junk: bool = False
     snoozed_at: int | None = None  # of a running wait that is snoozed now
     has_marks: bool = False  # its conversation has a `WaitMark`
-    is_thanks: bool = False  # a running wait that has only thanks
+    is_thanks: bool = False  # an unanswered wait that has only thanks
     target_since: int | None = None  # when its target began to run; by default, ``since``
     hours_site: str = ""  # the site whose opening hours apply
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
@@ -187,7 +188,18 @@ def read(
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
                 fact.target_since = clock.target_start(fact.rules, *wait)
+        for fact in batch:
+            if fact.kind is FactKind.OTHER_END and fact.since == fact.stored_since:
+                fact.is_thanks = fact.is_late() and _had_only_thanks(database, fact)
         yield [fact for fact in batch if fact.at <= cutoff_ms]
+
+
+def _had_only_thanks(database: Database, fact: Fact) -> bool:
+    query = sources.wait_messages(fact.conversation, fact.since, fact.at)
+    rows = list(fetch_rows(database, query))
+    agent, answer = next(((agent, text) for _, agent, text, _ in rows if agent), ("", ""))
+    said = [not file and is_thanks(text, agent) for new, by, text, file in rows if new and not by]
+    return bool(said) and all(said) and not is_question(answer)
 
 
 def read_outlasting(
@@ -322,7 +334,8 @@ def _select(
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
     kind_column: Any = Value(int(kind))
     if kind is FactKind.UNANSWERED:
-        kind_column = Case(None, [(wait_marks.is_follow_up(), int(FactKind.OTHER_END))], int(kind))
+        owes_nothing = (EndedWaitTable.reason == str(WaitEnd.THANKS)) | wait_marks.is_follow_up()
+        kind_column = Case(None, [(owes_nothing, int(FactKind.OTHER_END))], int(kind))
     return query.select(
         kind_column,
         row_id,

@@ -129,7 +129,8 @@ def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
         case = replace(case, snooze=replace(snooze, asked_at=asked_at))
     change = _RULES[type(event)](waits.settle(case), event, now_ms)
     if case.snooze is not None:
-        change = replace(change, case=waits.mark_snooze_end(case, change.case))
+        handled_at = now_ms if isinstance(event, events.Close | events.Reopen) else None
+        change = replace(change, case=waits.mark_snooze_end(case, change.case, handled_at))
     is_undone = case.was_promised_until and case.is_done and not change.case.is_done
     if is_undone and not isinstance(event, events.CustomerWrote | events.CustomerEdited):
         until = case.promised_until or case.was_promised_until

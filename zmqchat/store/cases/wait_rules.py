@@ -132,15 +132,18 @@ def counted_since(marks: Iterable[WaitMark], since: int, until: float) -> int:
     return max((mark.start for mark in own if mark.kind is not MarkKind.SNOOZE), default=since)
 
 
-def mark_snooze_end(before: CaseState, after: CaseState) -> CaseState:
-    """Record the end of a snooze that paused a wait. One that is undone leaves no mark."""
+def mark_snooze_end(before: CaseState, after: CaseState, handled_at: int | None) -> CaseState:
+    """Record the end of a snooze that paused a wait. One that is undone leaves no mark.
+
+    ``handled_at`` is the time of the event, if it closes or reopens the case.
+    """
     snooze = before.snooze
     paused = next((wait for wait in before.waits if wait.reason is WaitEnd.SNOOZED), None)
     if snooze is None or paused is None:
         return after
     if any(mark.kind is MarkKind.SNOOZE and mark.at == snooze.at for mark in after.marks):
         return after  # an earlier event has recorded it
-    ended_at = _find_snooze_end(before, after, snooze, paused)
+    ended_at = earliest(_find_snooze_end(before, after, snooze, paused), handled_at)
     if ended_at is None:
         return after
     mark = WaitMark(MarkKind.SNOOZE, paused.since, snooze.at, ended_at)

@@ -57,7 +57,7 @@ def add_open(start: int, seconds: int) -> int:
 
 @dataclasses.dataclass(eq=False)
 class Fact:
-    """A rating, or a wait: "waiting", "answer", "unanswered", "helped" or "waived"."""
+    """A rating or a wait: "waiting", "answer", "unanswered", "helped", "waived" or "dropped"."""
 
     case: Case
     kind: str
@@ -70,7 +70,8 @@ class Fact:
     @property
     def is_late(self) -> bool:
         judged_at = (self.kind == "waiting" and self.case.snoozed_at) or self.at
-        return self.kind in ("answer", "waiting", "unanswered") and judged_at > self.deadline
+        is_judged = self.kind in ("answer", "waiting", "unanswered", "waived")
+        return is_judged and judged_at > self.deadline
 
     @property
     def waited_ms(self) -> int:
@@ -145,14 +146,16 @@ class Case:
                 self.assignee = self.assignee or ("" if who == BOT else who)
             case "done" if not value.get("noAnswerNeeded"):
                 self.end_wait("unanswered", at, who)
-            case "done" | "block" | "spam":
+            case "done":
                 self.end_wait("waived", at, who)
+            case "block" | "spam":
+                self.end_wait("dropped", at, who)
             case "duplicate" | "redirect":
                 other = cases[value["of"]]
                 other.start_wait(self.wait.since)
                 other.wait.since = min(other.wait.since, self.wait.since)
                 other.wait.deadline = min(other.wait.deadline, self.wait.deadline)
-                self.end_wait("waived", at, who)
+                self.end_wait("dropped", at, who)
             case "withdraw" | "wait" | "reopen" | "unblock":  # the last outcome no longer stands
                 self.wait = self.facts[-1]
                 self.wait.kind = "waiting"
