@@ -13,7 +13,13 @@ PARAMETERS = [
     "/api/conversations/{user}/assist/summary?scope",
     "/api/conversations?deadlines",
     "/api/customers/{user}?allAccounts",
+    *(
+        f"/api/numbers{route}?{name}"
+        for route in ("", "/conversations", "/groups", "/overview")
+        for name in ("counting", "incoming")
+    ),
     "/api/numbers/now?counting",
+    "/api/ratings?counting",
 ]
 # Fields that are gone, by a pattern for the routes that had them.
 FIELDS = {
@@ -26,9 +32,21 @@ FIELDS = {
         "masking",
         "restricted",
     ],
+    "/api/numbers$": ["open"],
     "/api/replies$": ["en", "zh"],
     "/api/settings$": ["shared_limit"],
     "/api/team$": ["canBlockSpam"],
+}
+# Fields that stay, but are counted differently: the median of an even number of waits is a mean,
+# an overdue wait misses its target, and /api/numbers has the figures of /api/numbers/overview.
+RECOUNTED = {
+    "/api/numbers": [
+        *("total", "agents", "sites", "teams", "labels", "days"),
+        *("topics", "unanswered", "medianMs", "mostMs"),
+    ],
+    "/api/numbers/conversations": ["isLate"],
+    "/api/numbers/groups": ["usualWaitMs"],
+    "/api/numbers/overview": ["usualWaitMs"],
 }
 
 
@@ -44,6 +62,8 @@ def upgraded_response(path, old):
         return old
     route = path.partition("?")[0]
     new = {key: upgraded_response(path, old[key]) for key in old if not is_gone(route, key)}
+    for key in RECOUNTED.get(route, ()):
+        new.pop(key, None)
     if old.get("adjustedDeadline"):
         new["deadline"] = old["adjustedDeadline"]
     if old.get("shared_limit") is False and old["max_open"] == 5:  # it was not in effect

@@ -15,6 +15,7 @@ from zmqchat.features.email.intake import set_aside, set_aside_counter
 from zmqchat.features.privacy import case_data
 from zmqchat.running_node import STORED_TIMES
 from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db import believed_date, key_values, nodes
 from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
 from zmqchat.store.declarations import TimeColumn, TimeKey
@@ -56,7 +57,7 @@ OTHER_TIMES = {
         channel_address.last_received_at channel_address.block_changed_at reply_route.at
         messenger_message.changed_at messenger_message.at messenger_backlog.at incoming_mail.at
         sender_rule.at letter.started_at person_link.at sent_copy.at sent_mail.at
-        reply_example.at""",
+        reply_example.at past_rules.since""",
 }
 
 
@@ -131,7 +132,7 @@ async def test_a_wait_takes_its_marks_and_its_request_for_a_person_along(db, ask
         assert row.woken_at == row.waiting_since <= NOW_MS == row.typed_at
         assert (row.person_asked_at >= row.waiting_since) == (asked_after_ms == 0)
         assert row.snoozed_until == since
-        clock = await store.read(wait_marks.read_since, 0)
+        clock = WaitClock(await store.read(wait_marks.read, ["zoe"]))
         assert clock.start("zoe", row.waiting_since, NOW_MS) == received_ms
 
 
