@@ -104,7 +104,8 @@ class Fact(msgspec.Struct, gc=False):
         """Whether a wait has missed its target. Past reply windows are not stored."""
         if self.kind not in WITH_TARGET or not self.is_timed or self.is_thanks:
             return False
-        deadline = self.rules.deadline(self.customer, self.target_since or self.since)
+        channel, since = get_customer_channel(self.customer), self.target_since or self.since
+        deadline = self.rules.target_time(channel, self.hours_site, since)
         return (self.snoozed_at or self.at) > deadline
 
     def group_keys(self, by: Grouping | None) -> Sequence[str]:

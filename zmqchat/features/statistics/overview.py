@@ -191,9 +191,9 @@ class GroupTallies:
         self._tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
 
     def add(self, same_kind: list[_MeasuredFact]) -> None:
-        parts = collections.defaultdict(list)
+        parts, by = collections.defaultdict(list), self._by
         for one in same_kind:
-            for key in one.fact.group_keys(self._by):
+            for key in one.fact.group_keys(by):
                 parts[key].append(one)
         for key, part in parts.items():
             self._tallies[key].is_bot = self._by == "agent" and bool(part[0].fact.has_bot)
@@ -216,6 +216,8 @@ def read(
     step: int = 1,
     groups: Mapping[Grouping, GroupTallies] | None = None,
     weeks: DayTallies | None = None,
+    *,
+    counts_incoming: bool = True,
 ) -> Overview:
     """Return the overview. ``groups`` and ``weeks`` count the same facts, without another read."""
     groups = groups or {}
@@ -235,7 +237,8 @@ def read(
 
     for batch in facts.read(database, period, by="label" if "label" in groups else None):
         junk.update([fact.conversation for fact in batch if fact.is_junk])
-        add_questions(period.select_questions(batch))
+        if counts_incoming:
+            add_questions(period.select_questions(batch))
         counted = period.select_counted(batch)
         has_bots = any(fact.has_bot for fact in batch)  # then the agents' rows count other facts
         for measured in _measure(counted):
@@ -247,7 +250,7 @@ def read(
         total.is_bot |= period.scope.agent is not None and has_bots and bool(counted)
         has_sites = has_sites or any(fact.site for fact in counted)
         used.update([(fact.rules, fact.hours_site) for fact in counted if fact.has_duration])
-    for questions in facts.read_outlasting(database, period):
+    for questions in facts.read_outlasting(database, period) if counts_incoming else ():
         add_questions(questions)
     rules_at = past_rules.read(database, period.deadlines)
     used = used or {(rules_at(period.days.boundaries[-1]), "")}

@@ -72,7 +72,7 @@ def read(database: Database, period: Period) -> StatisticsReport:
     """Compute statistics for a period and for the customers who are currently waiting."""
     per_agent = period.scope.per_agent
     groups = {by: GroupTallies(by) for by in _GROUPINGS if by != "agent" or per_agent}
-    found = overview.read(database, period, groups=groups)
+    found = overview.read(database, period, groups=groups, counts_incoming=False)
     rows = {by: tallies.summarize(database) for by, tallies in groups.items()}
     agents, total = rows.get("agent", []), found.total
     starts = _read_queue_starts(database, period)
