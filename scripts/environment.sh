@@ -13,18 +13,17 @@ fail() {
     exit 1
 }
 
-# Print the first Python that is new enough, trying $PYTHON first. The distribution's build comes
-# next, if it can create a venv: it is compiled with optimisations, which pyenv's builds are not.
+# Print the first Python that is new enough, trying $PYTHON first. 3.14 comes next, since the extra
+# `suggest` has no build for 3.15.
 find_python() {
-    local candidate preferred=python3
-    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null && preferred=/usr/bin/python3
-    for candidate in "${PYTHON:-$preferred}" python3 python3.{11..15}; do
-        if "$candidate" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+    local candidate
+    for candidate in "${PYTHON:-python3.14}" python3 python3.{14,15}; do
+        if "$candidate" -c 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null; then
             echo "$candidate"
             return
         fi
     done
-    fail "needs Python 3.11 or later; python3 is $(python3 --version 2>&1 || echo missing)." \
+    fail "needs Python 3.14 or later; python3 is $(python3 --version 2>&1 || echo missing)." \
         "Set PYTHON to another one."
 }
 
@@ -32,7 +31,7 @@ find_python() {
 # when the dependencies, the project's path or the Python version change.
 make_venv() {
     local extra=${1:-} bytecode=--compile stamp wanted python
-    if ! "$VENV/bin/python" -c 'import pip' 2>/dev/null; then
+    if ! "$VENV/bin/python" -c 'import pip, sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null; then
         python=$(find_python) || exit 1
         echo "${0##*/}: creating .venv" >&2
         "$python" -m venv --clear "$VENV" ||

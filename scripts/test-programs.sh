@@ -44,7 +44,7 @@ has() {
 
 missing_for_quick_tests() {
     has chromium-headless-shell || echo chromium-headless-shell
-    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || echo python3-venv # see find_python
+    "$(find_python)" -c 'import ensurepip' 2>/dev/null || echo python3-venv
     has '/usr/lib/*/libatomic.so.1' || echo libatomic1 # for Playwright's Node.js
     has git || echo git
     has npm || echo npm
