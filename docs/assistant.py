@@ -74,7 +74,7 @@ async def request(path: str, body: Json | None = None, **query: str | int | None
         unescaped = json.dumps(response.json(), ensure_ascii=False)
         result: Json = json.loads(HIDDEN_TEXT.sub("\ufffd", unescaped))
         is_success = result["code"] == 1
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise ToolError(f"unexpected response from {URL}: HTTP {response.status_code}") from None
     if not is_success:
         raise RefusedError(result)

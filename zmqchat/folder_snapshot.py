@@ -48,5 +48,5 @@ class FolderSnapshot:
 def _read_mtime_ns(path: bytes) -> int | None:
     try:
         return os.stat(path).st_mtime_ns  # noqa: PTH116 - faster, and called for every asset
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None

@@ -10,7 +10,7 @@ import math
 import random
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from zmqchat.errors import NodeStopping, StartError, StoreUnavailable
 
@@ -23,9 +23,6 @@ OUTAGE_QUIET_S = 600.0  # tasks that fail within this time after a warning share
 GRID_S = 0.5  # timers expire on this grid, because waking the process costs more than most polls
 _GRID_ORIGIN = round(time.monotonic(), 3)  # differs between nodes, so that they don't query in step
 _TIMER_ERROR_S = 0.002  # uvloop counts whole milliseconds
-
-T = TypeVar("T")
-_Result = TypeVar("_Result")
 
 
 def is_cancelled() -> bool:
@@ -81,7 +78,7 @@ class Tasks:
             self._on_failure()
 
 
-class Batcher(Generic[T, _Result]):
+class Batcher[T, Result]:
     """Runs ``work`` for one batch at a time. Items that arrive meanwhile form the next batch.
 
     Each batch first waits ``gather_s()`` seconds for more items.
@@ -89,16 +86,16 @@ class Batcher(Generic[T, _Result]):
 
     def __init__(
         self,
-        work: Callable[[set[T]], Awaitable[_Result]],
+        work: Callable[[set[T]], Awaitable[Result]],
         gather_s: Callable[[], float] = lambda: 0,
     ) -> None:
         self._work = work
         self._gather_s = gather_s
         self._items: set[T] = set()
-        self._next_batch: asyncio.Task[_Result] | None = None
-        self._current_batch: asyncio.Task[_Result] | None = None
+        self._next_batch: asyncio.Task[Result] | None = None
+        self._current_batch: asyncio.Task[Result] | None = None
 
-    async def submit(self, item: T) -> _Result:
+    async def submit(self, item: T) -> Result:
         """Add an item to the next batch, and return the result of that batch.
 
         Raises `NodeStopping` if `stop` ends the batch.
@@ -115,7 +112,7 @@ class Batcher(Generic[T, _Result]):
                 raise
             raise NodeStopping from None
 
-    async def _run_after(self, previous: asyncio.Task[_Result] | None) -> _Result:
+    async def _run_after(self, previous: asyncio.Task[Result] | None) -> Result:
         if previous is not None and not previous.done():
             await asyncio.wait([previous])
         if pause_s := self._gather_s():
@@ -131,7 +128,7 @@ class Batcher(Generic[T, _Result]):
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def run_in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
+async def run_in_batches[T](values: Iterable[T], work: Callable[[T], object]) -> None:
     """Call ``work`` for each value, pausing between batches to let other tasks run."""
     remaining = iter(list(values))
     while batch := list(itertools.islice(remaining, BATCH_SIZE)):

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from zmqchat.client import (
     Client,
     Message,
 )
 
-T = TypeVar("T")
 
-
-async def next_events(client: Client, kind: type[T], count: int) -> list[T]:
+async def next_events[T](client: Client, kind: type[T], count: int) -> list[T]:
     """Wait for a number of events of a type."""
     found: list[T] = []
     async for event in client:

@@ -194,7 +194,7 @@ class Typist:
             process = self._cluster.processes[node]
             try:
                 response = await self._agent.ask(node, "/api/drafts/a", body)
-            except (ConnectionError, HTTPStreamClosedError):
+            except ConnectionError, HTTPStreamClosedError:
                 continue
             if response.code != 503 or process not in self._stopping:
                 return data_of(response)

@@ -39,7 +39,7 @@ def test_each_value_gets_one_warning(tmp_path, entry, keys, expected):
     nodes = [{"name": f"n{n}"} | {k: v.format(n) for k, v in entry.items()} for n in (1, 2)]
     warnings = load(tmp_path, {"nodes": nodes, "mesh": {"insecure": True}} | keys)
     assert len(warnings) == len(expected), warnings
-    assert all(map(str.__contains__, warnings, expected)), warnings
+    assert all(map(str.__contains__, warnings, expected, strict=False)), warnings
 
 
 def test_only_a_forwarder_needs_no_nodes(tmp_path):

@@ -142,7 +142,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self.product.now_ms += 1000
         try:
             getattr(self, step.name)(**step.arguments)
-        except (Refused, NothingToDo):
+        except Refused, NothingToDo:
             return
         self.accepted[step.name] += 1
         if self.has_prompt_timers:

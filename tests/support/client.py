@@ -12,7 +12,7 @@ import asyncio
 import datetime
 import json
 from collections.abc import Awaitable, Callable
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 from urllib.parse import quote
 
 from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
@@ -29,7 +29,6 @@ DESK = names.DESK
 WELCOME_WITHIN_S = 5.0
 
 Event = dict[str, Any]
-T = TypeVar("T")
 
 
 def identity_of(user: str, *, agent: bool | None = None) -> Identity:
@@ -80,7 +79,7 @@ async def until(
         await asyncio.sleep(0.01)
 
 
-async def eventually(read: Callable[[], Awaitable[T]], expected: object = bool) -> T:
+async def eventually[T](read: Callable[[], Awaitable[T]], expected: object = bool) -> T:
     """Repeat a request or query until its result equals ``expected``, or passes that function."""
     deadline = asyncio.get_running_loop().time() + PATIENCE_S
     while True:

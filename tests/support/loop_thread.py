@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections.abc import Coroutine, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from tests.support.resource import Resource
-
-T = TypeVar("T")
 
 
 class LoopThread(Resource):
@@ -19,7 +17,7 @@ class LoopThread(Resource):
         self._name = name
         self._answer_s = answer_s  # timeout of each call
 
-    def wait(self, work: Coroutine[Any, Any, T]) -> T:
+    def wait[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in the thread, and return its result."""
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(self._answer_s)
 

@@ -43,7 +43,7 @@ class CaseDeadlines:
             event = msgspec.json.decode(body)  # untyped, to keep the fields of a newer release
             case = msgspec.convert(event["data"]["case"], Case)
             deadline = plain_deadline(self._store.deadline_rules, conversation, case)
-        except (msgspec.DecodeError, KeyError, TypeError, ValueError):
+        except msgspec.DecodeError, KeyError, TypeError, ValueError:
             # An event in an unknown format is passed on unchanged, like any other mesh frame.
             self._send(conversation, body)
             return

@@ -10,7 +10,7 @@ import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import click
 import msgspec
@@ -33,7 +33,6 @@ DEFAULT_FILE = config_file.DEFAULT_FILE
 _FILE_KEY = "zmqchat.config_file"  # in the `meta` of the running command
 _FIRST_MIGRATION = "0001_chat"
 
-_Result = TypeVar("_Result")
 
 config_option = click.option(
     "--config",
@@ -81,12 +80,12 @@ def load_config(
     return cfg
 
 
-def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
+def with_config[Result](command: Callable[..., Result]) -> Callable[..., Result]:
     """Add the option --config to a command, and call the command with the loaded configuration."""
 
     @config_option
     @functools.wraps(command)
-    def run(file: Path | None, **options: Any) -> _Result:
+    def run(file: Path | None, **options: Any) -> Result:
         return command(load_config(file), **options)
 
     return run

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from http import HTTPStatus
 from ssl import SSLContext
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote
 from weakref import WeakValueDictionary
 
@@ -45,13 +45,11 @@ _RECEIPT_DECODER = Decoder(RestResponse[BridgeReceipt])
 _RECEIPTS_DECODER = Decoder(RestResponse[list[BridgeReceipt]])
 _ANY_DECODER = Decoder(RestResponse[object])
 
-T = TypeVar("T")
-
 
 class _BridgeRest(Rest):
     """Posts bodies that can be large, with a token that no login can renew."""
 
-    async def post(self, path: str, decoder: Decoder[T], body: object) -> T:
+    async def post[T](self, path: str, decoder: Decoder[T], body: object) -> T:
         return await self._with_failover(
             lambda url: self._request(url, path, decoder, body, self.token)
         )
@@ -142,7 +140,7 @@ class Bridge:
         block = BridgeBlock(user, blocked, time or datetime.now(UTC))
         await self._post("blocks", block, _ANY_DECODER)
 
-    async def _post(self, name: str, body: object, decoder: Decoder[T]) -> T:
+    async def _post[T](self, name: str, body: object, decoder: Decoder[T]) -> T:
         deadline, failures = time.monotonic() + self._retry_s, 0
         while True:
             try:

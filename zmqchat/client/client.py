@@ -14,7 +14,7 @@ import secrets
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from ssl import SSLContext
-from typing import Self, TypedDict, TypeVar, Unpack, cast, overload
+from typing import Self, TypedDict, Unpack, cast, overload
 from urllib.parse import quote
 
 import msgspec
@@ -41,8 +41,6 @@ SCHEDULED_PATH = "/api/messages/scheduled"
 
 _SCHEDULED_DECODER = Decoder(RestResponse[list[ScheduledMessage]])
 _MESSAGE_DECODER = Decoder(RestResponse[Message])
-
-_Data = TypeVar("_Data")
 
 
 class MailThread(msgspec.Struct, frozen=True):
@@ -425,9 +423,9 @@ class Client:
         path = f"{SCHEDULED_PATH}/{quote(client_id, safe='')}"
         return await self._post_action(path, RECEIPT_DECODER, act=act)
 
-    async def _post_action(
-        self, path: str, decoder: Decoder[RestResponse[_Data]], **fields: object
-    ) -> _Data:
+    async def _post_action[Data](
+        self, path: str, decoder: Decoder[RestResponse[Data]], **fields: object
+    ) -> Data:
         """Post an idempotent action on one of this user's messages, with retries."""
         body = fields | {"sender": self._sender}
         for failures in range(self._retries):

@@ -9,12 +9,9 @@ from __future__ import annotations
 import heapq
 import math
 from collections.abc import Hashable, Iterator
-from typing import Generic, TypeVar
-
-K = TypeVar("K", bound=Hashable)
 
 
-class Deadlines(Generic[K]):
+class Deadlines[K: Hashable]:
     """Yields each key once; if a key is added repeatedly, its earliest deadline applies."""
 
     def __init__(self) -> None:

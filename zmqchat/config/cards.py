@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -20,7 +20,6 @@ GROUP_CHAT_SECTION = "channel"  # as stored; it is part of each secret's encrypt
 GROUP_CHAT_LABEL = "group_chat"  # in requests, responses and messages
 
 Values = dict[str, Any]  # keyed by dotted path
-_Section = TypeVar("_Section", bound=msgspec.Struct)
 
 
 class CardId(NamedTuple):
@@ -55,7 +54,7 @@ def walk_editable_keys(
                 yield prefix + name, key
 
 
-def with_values(config: _Section, values: Mapping[str, Any]) -> _Section:
+def with_values[Section: msgspec.Struct](config: Section, values: Mapping[str, Any]) -> Section:
     """Return a copy of a section with some values replaced."""
     for path, value in values.items():
         name, _, rest = path.partition(".")

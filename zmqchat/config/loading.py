@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -26,8 +26,6 @@ from zmqchat.config.sections.log import Log
 from zmqchat.config.sections.network import Node
 from zmqchat.config.values import find_errors, format_value, normalize
 from zmqchat.errors import ConfigError
-
-_Section = TypeVar("_Section", bound=msgspec.Struct)
 
 _FORWARDER_KEYS = frozenset({"forwarders", "mesh", "log", "cluster"})
 
@@ -151,7 +149,7 @@ def default_log(environ: Mapping[str, str] = os.environ) -> Log:
     return Log(**options)
 
 
-def _resolve_files(file: Path, section: _Section) -> _Section:
+def _resolve_files[Section: msgspec.Struct](file: Path, section: Section) -> Section:
     """Resolve each key with the format `FILE`, in a section and in everything below it."""
     values: dict[str, object] = {}
     for name, key in section_keys(type(section)).items():

@@ -86,7 +86,7 @@ def _to_minutes(hour: str, minute: str | None, am_pm: str | None) -> int | None:
 def is_zone(text: str) -> bool:
     try:
         zoneinfo.ZoneInfo(text)
-    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+    except zoneinfo.ZoneInfoNotFoundError, ValueError, OSError:
         return False
     return True
 

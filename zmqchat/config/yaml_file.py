@@ -97,7 +97,7 @@ class _Loader(yaml.SafeLoader):
         self._depth = self._deepest = self._values = self._chars = 0
         self._anchor_sizes: dict[str, _Size] = {}
 
-    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+    def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
         """Build a node. An alias counts as a copy, since later steps treat it as one."""
         event = self.peek_event()  # type: ignore[no-untyped-call]
         if isinstance(event, yaml.AliasEvent):
@@ -153,7 +153,7 @@ class _Loader(yaml.SafeLoader):
             return text
         try:
             return self.yaml_constructors.get(node.tag, _Loader.construct_undefined)(self, node)
-        except (ValueError, LookupError, AttributeError):  # such as the date 2024-13-32
+        except ValueError, LookupError, AttributeError:  # such as the date 2024-13-32
             return text
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:

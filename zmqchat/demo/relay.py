@@ -129,7 +129,7 @@ def _parse_welcome(payload: bytes, request: bytes) -> Peer | None:
     try:
         welcome = json.loads(payload)["data"]
         user, name, role = welcome["user"], welcome["displayName"], welcome["role"]
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return None
     if not _ORIGIN_HEADER.search(request):
         return Peer(user, name, "script")

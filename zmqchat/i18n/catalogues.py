@@ -9,7 +9,7 @@ import functools
 import logging
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from zmqchat.errors import ConfigError
 from zmqchat.folder_snapshot import FolderSnapshot
@@ -36,11 +36,10 @@ class _Cache(Protocol):
     def cache_clear(self) -> None: ...
 
 
-_CacheT = TypeVar("_CacheT", bound=_Cache)
 _caches: list[_Cache] = []
 
 
-def cleared_with_languages(cache: _CacheT) -> _CacheT:
+def cleared_with_languages[CacheT: _Cache](cache: CacheT) -> CacheT:
     """Register a cached function whose results depend on the language files."""
     _caches.append(cache)
     return cache

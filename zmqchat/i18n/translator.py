@@ -124,5 +124,5 @@ def _locale(language: str) -> Locale:
     # most readers in other countries.
     try:
         return Locale.parse("en-GB" if language == "en" else languages()[language].locale, sep="-")
-    except (UnknownLocaleError, ValueError):  # an added language without locale data
+    except UnknownLocaleError, ValueError:  # an added language without locale data
         return _locale("en")

@@ -15,16 +15,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 import zmq
 
 from zmqchat.mesh.bus import DRAIN_LIMIT
 
-T = TypeVar("T")
 
-
-class SocketReader(Generic[T]):
+class SocketReader[T]:
     """Reads a socket in the event loop, and calls ``handle`` with each item.
 
     ``receive`` returns one item without waiting, or raises `zmq.Again` if there is none.

@@ -187,7 +187,7 @@ class EventSender(Sender[int, _Due]):
     async def _try_to_send(self, events: Sequence[QueuedEvent]) -> Outcome:
         try:
             return await self.transport.send(Backlog(self._reader, events, self._may_send))
-        except (ObsoleteError, StoreUnavailable):
+        except ObsoleteError, StoreUnavailable:
             raise
         except Exception:  # a bug: pause before the next attempt
             log.exception("cannot send an event to %s, will retry", self.label)

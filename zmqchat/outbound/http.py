@@ -144,12 +144,12 @@ class CheckedHttpClient:
                 if reused := self._pool.take(origin, max_idle_s):
                     try:
                         return await attempt(reused)
-                    except (ConnectionError, ssl.SSLError):
+                    except ConnectionError, ssl.SSLError:
                         if not is_repeatable:
                             raise
                 with self._pool.making_room(origin):
                     return await attempt(await self._connect(url))
-        except (ObsoleteError, StoreUnavailable):
+        except ObsoleteError, StoreUnavailable:
             raise
         except TimeoutError:
             text = f"timeout: no response within {timeout_s:g} s"

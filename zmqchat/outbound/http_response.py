@@ -68,7 +68,7 @@ class ResponseParser:
         """Parse more data; raise `OSError` if it is invalid and was needed."""
         try:
             self._parser.feed_data(data)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade):
+        except httptools.HttpParserError, httptools.HttpParserUpgrade:
             self._status = self._status or self._parser.get_status_code()
             is_status_enough = not self._max_bytes and self._status >= _MIN_FINAL_STATUS
             if not (self.is_finished or is_status_enough):
@@ -129,5 +129,5 @@ def parse_retry_after(header: str, now_s: float) -> int | None:
         if header.isdecimal():
             return int(header)
         return max(0, round(parsedate_to_datetime(header).timestamp() - now_s))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None

@@ -14,7 +14,7 @@ import abc
 import asyncio
 import logging
 from collections.abc import Callable, Collection, Mapping
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.gate import Gate
@@ -30,9 +30,6 @@ MAX_CONCURRENT = 32  # ordering keys per sender
 POLL_INTERVAL_S = 0.5
 STOP_TIMEOUT_S = 1.0  # how long to wait for items in flight at shutdown
 
-Key = TypeVar("Key")
-Item = TypeVar("Item")
-
 
 class SenderContext(NamedTuple):
     """The parts of a node that every sender needs."""
@@ -42,7 +39,7 @@ class SenderContext(NamedTuple):
     now_ms: Callable[[], int]
 
 
-class Sender(abc.ABC, Generic[Key, Item]):
+class Sender[Key, Item](abc.ABC):
     """Polls for items that are due, and delivers them. `Outbound` starts and stops it.
 
     A subclass decides which items are due, how they are sent, and when they are retried or expire.
@@ -84,7 +81,7 @@ class Sender(abc.ABC, Generic[Key, Item]):
     async def _deliver(self, item: Item, /) -> None:
         """Send an item, and count the result. After `ObsoleteError`, it is read again."""
 
-    async def _store_results(self) -> None:
+    async def _store_results(self) -> None:  # noqa: B027 - optional
         """Store the results that `_deliver` has collected, if it does not store them itself."""
 
     def poll_soon(self) -> None:

@@ -20,7 +20,7 @@ import hashlib
 import hmac
 import re
 from collections.abc import Mapping
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import jwt
 import msgspec
@@ -52,7 +52,7 @@ class Proofs:
         try:
             proof = base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
             session = proof[_DIGEST_BYTES:].decode()
-        except (binascii.Error, UnicodeDecodeError):
+        except binascii.Error, UnicodeDecodeError:
             return None
         is_valid = hmac.compare_digest(proof[:_DIGEST_BYTES], self._sign(user, session))
         return session if is_valid else None
@@ -214,9 +214,6 @@ class ExpiredToken(BadToken):
     """A correctly signed token whose lifetime has ended."""
 
 
-Token = TypeVar("Token", UserToken, FileToken, Ticket)
-
-
 class Tokens:
     """Signs and verifies the tokens of one cluster. Those of a ``previous`` secret stay valid."""
 
@@ -231,7 +228,9 @@ class Tokens:
         signed = _HEADER + _base64(msgspec.json.encode(token))
         return (signed + b"." + _signature(signed, self._keys[purpose])).decode()
 
-    def read(self, purpose: Purpose, kind: type[Token], text: str, now_ms: int) -> Token:
+    def read[Token: (UserToken, FileToken, Ticket)](
+        self, purpose: Purpose, kind: type[Token], text: str, now_ms: int
+    ) -> Token:
         try:
             token = _read_cluster_token(text, self._keys[purpose], kind)
         except BadToken:
@@ -295,7 +294,9 @@ def _check_times(claims: SiteClaims, now_ms: int) -> None:
         )
 
 
-def _read_cluster_token(text: str, key: bytes, kind: type[Token]) -> Token:
+def _read_cluster_token[Token: (UserToken, FileToken, Ticket)](
+    text: str, key: bytes, kind: type[Token]
+) -> Token:
     try:
         signed, _, signature = _check_length(text, MAX_TOKEN_CHARS).encode("ascii").rpartition(b".")
         if not hmac.compare_digest(signature, _signature(signed, key)):

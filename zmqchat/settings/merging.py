@@ -113,7 +113,7 @@ def decode_values(row: CardRow) -> Values | None:
     """Return a row's unvalidated values, or None if the row is corrupt."""
     try:
         return from_stored(msgspec.json.decode(row.value, type=Values))
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return None
 
 

@@ -11,7 +11,7 @@ of a core entry. The export of one person uses the reverse order, and so starts 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from peewee import Value
 
@@ -164,10 +164,9 @@ class FeatureData(NamedTuple):
         return cls(*([entry for entries in field for entry in entries] for field in fields))
 
 
-_Entry = TypeVar("_Entry", PersonalData, PurgeRule, Dataset | ComputedDataset)
-
-
-def in_order(core: Sequence[_Entry], features: Sequence[_Entry]) -> dict[str, _Entry]:
+def in_order[Entry: (PersonalData, PurgeRule, Dataset | ComputedDataset)](
+    core: Sequence[Entry], features: Sequence[Entry]
+) -> dict[str, Entry]:
     """Merge the entries of the core and of the features, by name."""
     entries = [entry for entry in features if entry.after is None]
     for core_entry in core:

@@ -71,7 +71,7 @@ class ModelServer(Resource):
                 connection.request("GET", self.health_path)
                 with connection.getresponse() as response:
                     return response.status == 200
-            except (OSError, HTTPException):
+            except OSError, HTTPException:
                 return False
 
 

@@ -32,7 +32,7 @@ def wait_for_status(host, *wanted):
         nonlocal output
         output = host.run("cd /opt/chat; zmqchat status || true")
         found = [line for line in re.findall(r"(?m)^! (.*)", output) if " is slow: " not in line]
-        return len(found) == len(wanted) and all(map(re.fullmatch, wanted, found))
+        return len(found) == len(wanted) and all(map(re.fullmatch, wanted, found, strict=False))
 
     wait_until(matches, str(wanted), state=lambda: output, within_s=3 * PATIENCE_S)
     if wanted:

@@ -40,7 +40,7 @@ def run(folder: Path, script: str) -> None:
     """Run a Bash SCRIPT as root in the machine of FOLDER, without a terminal."""
     try:
         sys.exit(VirtualMachine(folder).attempt(script)[0])
-    except (FileNotFoundError, ConnectionRefusedError):
+    except FileNotFoundError, ConnectionRefusedError:
         raise click.ClickException(f"no machine runs in {folder}; start one first") from None
 
 

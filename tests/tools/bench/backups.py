@@ -180,7 +180,7 @@ def _memory_mb(pid: int | str) -> float:
     try:
         kib = int(Path(f"/proc/{pid}/status").read_text().split("VmHWM:")[1].split()[0])
         children = " ".join(read_thread_files(pid, "children")).split()
-    except (OSError, IndexError):  # it has just ended
+    except OSError, IndexError:  # it has just ended
         return 0.0
     return kib * 1024 / MB + sum(map(_memory_mb, children))
 

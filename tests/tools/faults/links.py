@@ -17,13 +17,11 @@ import contextlib
 import enum
 import socket
 from collections.abc import Callable, Coroutine, Iterator
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from tests.support.loop_thread import LoopThread
 from tests.support.ports import free_ports
 from tests.support.resource import Resource
-
-T = TypeVar("T")
 
 HOST = "127.0.0.1"
 ANSWER_S = 15.0
@@ -63,7 +61,7 @@ class Network(Resource):
         self._links.append(link)
         return link
 
-    def wait(self, work: Coroutine[Any, Any, T]) -> T:
+    def wait[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in the links' thread, and return its result."""
         return self._thread.wait(work)
 

@@ -126,7 +126,7 @@ class Reconnecting:
         while True:
             try:
                 return await self._connect(await self._address(url))
-            except (OSError, HTTPClientError):
+            except OSError, HTTPClientError:
                 url = None
                 failures += 1
                 await self._back_off(failures)

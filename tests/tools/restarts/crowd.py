@@ -118,7 +118,7 @@ class _Page(picows.WSListener):
                     await self._address() if home is None else socket_address(home, self._user)
                 )
                 transport = await self._connect(address)
-            except (picows.WSError, OSError):
+            except picows.WSError, OSError:
                 self.refused += 1
             else:
                 connected_at = time.monotonic()

@@ -9,7 +9,7 @@ import asyncio
 import contextlib
 import itertools
 from collections.abc import AsyncIterator, Awaitable, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from tests.support.client import DESK, Event, V1Client, until
 from tests.support.cluster_processes import ClusterProcesses
@@ -24,8 +24,6 @@ PAUSE_S = 0.1  # interval between messages, per customer and direction
 QUIET_S = 5.0  # measured before a storm
 CONNECTS_PER_S = 300  # a rate that causes no storm
 POLL_S = 0.1
-
-T = TypeVar("T")
 
 
 class Period(NamedTuple):
@@ -93,7 +91,7 @@ class Work:
                 await writer.say(text, receiver.user)
             await asyncio.sleep(PAUSE_S / WORKERS)
 
-    async def during(self, something: Awaitable[T]) -> tuple[T, Period]:
+    async def during[T](self, something: Awaitable[T]) -> tuple[T, Period]:
         """Measure the chat while awaiting an operation."""
         for one in (self._agent, *self._customers):
             one.delays_s.clear()

@@ -11,9 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from operator import itemgetter
-from typing import Generic, NamedTuple, TypeVar
-
-T = TypeVar("T")
+from typing import NamedTuple
 
 REORDER_WINDOW_S = 0.030
 MAX_BUFFERED = 256  # messages per conversation; the rest are read from the store
@@ -28,7 +26,7 @@ class Gap(NamedTuple):
     last: int
 
 
-class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
+class _Buffer[T]:  # not a dataclass: mypyc cannot compile generic ones
     __slots__ = ("buffered", "highest", "highest_at_read", "next_seq", "pending_read")
 
     def __init__(self) -> None:
@@ -39,7 +37,7 @@ class _Buffer(Generic[T]):  # not a dataclass: mypyc cannot compile generic ones
         self.highest_at_read = 0  # the value of `highest` when the last read began
 
 
-class ReorderBuffers(Generic[T]):
+class ReorderBuffers[T]:
     """One reorder buffer per conversation."""
 
     def __init__(

@@ -54,7 +54,7 @@ class HintRelay:
     def on_chat(self, frame: ChatFrame) -> None:
         try:
             key = msgspec.json.decode(frame.body, type=_Event).key
-        except (ValueError, RecursionError, msgspec.DecodeError):
+        except ValueError, RecursionError, msgspec.DecodeError:
             return
         conversation, event = frame.conversation, text_frame(frame.body)
         self.log.add(Hint(conversation, key, event, self._now_ms()))

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from zmqchat.errors import NodeStopping, StoreUnavailable
 from zmqchat.log import RateLimitedLog
@@ -23,7 +22,6 @@ _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 RETRY_READ_S = 1.0
 
-_Result = TypeVar("_Result")
 _Batch = tuple[dict[str, ConversationState], dict[str, Access]]
 
 
@@ -60,7 +58,7 @@ class HeadReader:
         await self._batcher.stop()
 
 
-async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
+async def read_with_retry[Result](read: Callable[[], Awaitable[Result]]) -> Result:
     """Call ``read``, and retry while the database is unavailable."""
     while True:
         try:

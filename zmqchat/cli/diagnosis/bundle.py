@@ -133,7 +133,7 @@ def _collect_node_reports(cfg: config.Config) -> Iterator[tuple[str, bytes]]:
 def _try_read_merged_settings(file: Path | None) -> MergedSettings | None:
     try:
         return read_merged_settings(load_config(file))
-    except (ConfigError, StartError):  # the error is already in doctor.json
+    except ConfigError, StartError:  # the error is already in doctor.json
         return None
 
 

@@ -24,7 +24,7 @@ def check_shared_addresses(cfg: config.Config) -> Iterator[Finding]:
             blocked = merged_senders.list_blocked(transactions.database)
             mixed = merged_senders.list_mixed(transactions.database)
             hidden = merged_senders.list_hidden_records(transactions.database)
-    except (ConfigError, StartError):  # reported by `check_database`
+    except ConfigError, StartError:  # reported by `check_database`
         return
     for mailbox, address in rules:
         yield warning_finding(

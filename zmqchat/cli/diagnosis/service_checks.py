@@ -58,7 +58,7 @@ def _read(cfg: config.Config) -> tuple[MergedSettings, HealthReport] | None:
         with open_database(cfg) as transactions:
             cipher, now_ms = read_sources(transactions, cfg).cipher, transactions.now_ms()
             return merged, read_report(transactions.database, merged, cipher, now_ms)
-    except (ConfigError, StartError):
+    except ConfigError, StartError:
         return None
 
 

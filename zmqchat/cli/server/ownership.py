@@ -43,7 +43,7 @@ def _is_shared_safely(layout: ServerLayout) -> bool:
     try:
         group = pwd.getpwnam(service_account.ACCOUNT).pw_gid
         return layout.config.parent.stat().st_gid == group and not is_account_writable(layout)
-    except (KeyError, FileNotFoundError):
+    except KeyError, FileNotFoundError:
         return False
 
 

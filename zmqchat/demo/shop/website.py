@@ -41,7 +41,7 @@ async def _list_orders(request: web.Request) -> web.Response:
     try:
         asked = await request.json()
         user_id, email = asked["userId"], asked["email"]
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         raise web.HTTPBadRequest(text="expected a JSON object with userId and email") from None
     items = [
         {"title": f"Order {number}", "fields": {"Item": item, "Status": status, "Total": total}}

@@ -76,7 +76,7 @@ def is_accepted(service: ChatService, status: int | None, response: str) -> bool
         return status != HTTPStatus.OK or response in ("1", HTTPStatus.OK.phrase)
     try:
         fields = msgspec.json.decode(response, type=dict[str, object])
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         fields = {}
     if service in _ERROR_CODE_FIELDS:
         return fields.get(_ERROR_CODE_FIELDS[service]) == 0

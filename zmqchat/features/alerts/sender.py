@@ -119,7 +119,7 @@ class AlertSender(Sender[str, QueuedAlert]):
         try:
             alert = await self._load(queued)
             return None if alert is None else await self._send(alert, queued)
-        except (StoreUnavailable, ObsoleteError):
+        except StoreUnavailable, ObsoleteError:
             raise
         except Exception as error:  # a bug: back off as after any other failure
             if self._is_expired(queued):

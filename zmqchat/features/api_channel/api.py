@@ -21,7 +21,6 @@ from zmqchat.protocol.api_channel import (
 )
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.authorization import read_authorization
-from zmqchat.web.rest.handler import Body
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
 from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_MESSAGE_BODY_BYTES, STREAMED
@@ -49,7 +48,7 @@ class BridgeHandler(StreamedHandler):
             raise Refused(ErrorCode.METHOD_NOT_ALLOWED)
         return BodyLimit(self.max_body_bytes(), self._authenticate().held_bytes)
 
-    def parse_body(self, kind: type[Body]) -> Body:
+    def parse_body[Body](self, kind: type[Body]) -> Body:
         self.request.body = self.take_body()
         return super().parse_body(kind)
 

@@ -47,5 +47,5 @@ def check_response(response: HttpResponse) -> None:
 def _read_reason(body: bytes) -> FailureReason:
     try:
         return msgspec.json.decode(body, type=_BridgeRefusal).reason
-    except (msgspec.DecodeError, ValueError, RecursionError):
+    except msgspec.DecodeError, ValueError, RecursionError:
         return FailureReason.REFUSED

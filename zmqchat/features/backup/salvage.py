@@ -76,7 +76,7 @@ class _TableScan:
         rows = fetch_rows(self._database, self._query.where(self._id >= first_id).limit(count))
         min_id = max(first_id, 1)
         for row_id, _, *values in rows:
-            if row_id < min_id or any(map(_is_overwritten, self._columns, values)):
+            if row_id < min_id or any(map(_is_overwritten, self._columns, values, strict=False)):
                 raise ValueError("a row is overwritten")
             min_id = row_id + 1
         return rows

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -29,8 +29,6 @@ from zmqchat.store.db.records import Returning
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import ConversationTable, CustomerDetailsTable, UserTable
-
-T = TypeVar("T")
 
 
 def read_names(replaced: Database) -> Iterator[Row]:
@@ -104,7 +102,7 @@ class BackupPeople:
         """Key the numbers in rows that are not sealed by name."""
         return {name: value for key, value in rows if (name := self._names.get(key))}
 
-    def unseal(self, rows: Iterable[Row], value_type: type[T]) -> Iterator[tuple[str, T]]:
+    def unseal[T](self, rows: Iterable[Row], value_type: type[T]) -> Iterator[tuple[str, T]]:
         for key, sealed in rows:
             name = self._names.get(key)
             if name and (value := self._cipher.decrypt(sealed, name)):

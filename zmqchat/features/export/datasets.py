@@ -256,7 +256,7 @@ def read_page(
     query = table.select(table.id, *(_column(table, spec) for spec in fields.values()))
     query = query.where(table.id > after_id, table.id <= max_id, dataset.where).order_by(table.id)
     page = {
-        row_id: dict(zip(fields, map(_convert, fields.values(), values), strict=True))
+        row_id: dict(zip(fields, map(_convert, fields.values(), values, strict=False), strict=True))
         for row_id, *values in fetch_rows(database, query.limit(dataset.page_rows))
     }
     dataset.complete(database, page.values())

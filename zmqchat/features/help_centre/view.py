@@ -159,5 +159,5 @@ def _find_locale(tag: str) -> Locale | None:
 
     try:
         return Locale.parse(tag, sep="-")
-    except (UnknownLocaleError, ValueError):
+    except UnknownLocaleError, ValueError:
         return None

@@ -137,7 +137,9 @@ def _neighbours(terms: list[str], term: str) -> Iterator[str]:
 
 
 def _similarity(term: str, other: str, *, may_be_typo: bool) -> float:
-    shared = sum(itertools.takewhile(bool, map(operator.eq, term, other)))  # the common prefix
+    shared = sum(
+        itertools.takewhile(bool, map(operator.eq, term, other, strict=False))
+    )  # the common prefix
     shorter = min(len(term), len(other))
     if shared == len(term):
         return 0.85 if shared >= _MIN_STEM else 0.5

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from zmqchat.chat.poll_position import PollPosition
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused
@@ -20,8 +19,6 @@ from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.tasks import PeriodicTask
 
 INDEX_RETRY_S = 5.0  # after an error
-
-_Result = TypeVar("_Result")
 
 
 class Search:
@@ -57,7 +54,7 @@ class Search:
     ) -> tuple[list[FoundNote], bool]:
         return await self._run(lambda database: notes.find(database, q, limit, viewer))
 
-    async def _run(self, search: Callable[[Database], _Result]) -> _Result:
+    async def _run[Result](self, search: Callable[[Database], Result]) -> Result:
         try:
             return await self._store.searches.read(search)
         except QueryTimeout:

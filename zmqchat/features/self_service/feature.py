@@ -21,7 +21,7 @@ async def _may_have_articles(library: Library) -> bool:
     try:
         async with asyncio.timeout(_CHECK_TIMEOUT_S):
             replies = await library.read()
-    except (TimeoutError, StoreUnavailable):
+    except TimeoutError, StoreUnavailable:
         return True
     return any(reply.public for reply in replies)
 

@@ -7,7 +7,6 @@ import bisect
 import collections
 import math
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -22,8 +21,6 @@ from zmqchat.store.settings import past_rules
 
 _HOUR_MS = 3600_000
 _MAX_SCHEDULE_DAYS = 28  # enough to see past days off
-
-_Item = TypeVar("_Item")
 
 
 class Summary(msgspec.Struct, rename="camel"):
@@ -168,9 +165,9 @@ class DayTallies:
         for tally, part in self._split(questions, [fact.since for fact in questions]):
             tally.add_questions(part)
 
-    def _split(
-        self, items: list[_Item], times: list[int]
-    ) -> list[tuple[_PeriodTally, list[_Item]]]:
+    def _split[Item](
+        self, items: list[Item], times: list[int]
+    ) -> list[tuple[_PeriodTally, list[Item]]]:
         parts = collections.defaultdict(list)
         for item, ms in zip(items, times, strict=True):
             parts[bisect.bisect_right(self._starts, ms) - 1].append(item)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from http import HTTPStatus
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 import msgspec
@@ -22,8 +22,6 @@ from zmqchat.features.messengers.interface.parts import PartFile
 from zmqchat.outbound.http_request import Payload
 from zmqchat.outbound.multipart import encode_form
 from zmqchat.protocol.delivery import FailureReason
-
-T = TypeVar("T")
 
 CALL_TIMEOUT_S = 30.0
 FILE_TIMEOUT_S = 120.0
@@ -70,14 +68,14 @@ class BotApi:
     def __init__(self, context: MessengerContext) -> None:
         self._context = context
 
-    async def call(self, call: BotCall, result: type[T], timeout_s: float = CALL_TIMEOUT_S) -> T:
+    async def call[T](self, call: BotCall, result: type[T], timeout_s: float = CALL_TIMEOUT_S) -> T:
         """Make a call that can be repeated without harm."""
         try:
             return await self.call_once(call, result, timeout_s)
         except UnconfirmedError as error:
             raise OutageError(str(error)) from None
 
-    async def call_once(
+    async def call_once[T](
         self, call: BotCall, result: type[T], timeout_s: float = CALL_TIMEOUT_S
     ) -> T:
         """Make a call, and raise `UnconfirmedError` if its effect is unknown."""
@@ -95,7 +93,7 @@ class BotApi:
             decoded = msgspec.convert(json.loads(text), _BotResponse)
             if decoded.ok:
                 return msgspec.convert(decoded.result, result)
-        except (ValueError, RecursionError, msgspec.ValidationError):
+        except ValueError, RecursionError, msgspec.ValidationError:
             text = f"{call.method}: unexpected response with HTTP status {response.status}"
             raise _http_error(response.status, text) from None
         text = self._context.redact(f"{call.method}: {decoded.description}")[:MAX_ERROR_CHARS]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TypeVar
 
 import msgspec
 
@@ -19,8 +18,6 @@ from zmqchat.features.telegram.polling import BotPoller
 from zmqchat.protocol.buttons import MAX_BUTTONS
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.delivery import FailureReason
-
-T = TypeVar("T")
 
 _CAPABILITIES = Capabilities(
     edits=True,
@@ -112,7 +109,7 @@ class TelegramMessenger(Messenger):
                 raise
 
 
-async def _with_fallback(
+async def _with_fallback[T](
     make: Callable[[BotCall], Awaitable[T]], call: BotCall, plain: BotCall
 ) -> T:
     """Telegram refuses very tall photos, some links, and voice messages to some customers."""

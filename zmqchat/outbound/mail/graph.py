@@ -128,7 +128,7 @@ class GraphSender:
             for file in files:
                 await self._attach(draft, file)
             await self._send(f"{draft}/send", b"")
-        except (_GraphError, OSError, HttpFailure):
+        except _GraphError, OSError, HttpFailure:
             if not self._may_be_sent:
                 await self._discard(draft)
             raise
@@ -238,7 +238,7 @@ class GraphSender:
 def _decode(response: HttpResponse) -> _GraphReply:
     try:
         return msgspec.json.decode(response.body, type=_GraphReply)
-    except (msgspec.DecodeError, ValueError, RecursionError):
+    except msgspec.DecodeError, ValueError, RecursionError:
         return _GraphReply()
 
 

@@ -11,7 +11,7 @@ import collections
 import contextlib
 import secrets
 import time
-from typing import Annotated, NamedTuple, TypeVar
+from typing import Annotated, NamedTuple
 from urllib.parse import urlencode
 
 import msgspec
@@ -31,7 +31,6 @@ EXPIRY_MARGIN_S = 300  # a token is replaced this long before it expires
 
 _Token = Annotated[str, msgspec.Meta(max_length=MAX_TOKEN_CHARS, pattern=r"\A[ -~]+\Z")]
 _Seconds = Annotated[int, msgspec.Meta(ge=0, le=10**9)]
-_Response = TypeVar("_Response")
 
 
 class CredentialsError(OSError):
@@ -119,7 +118,9 @@ class OAuthClient(NamedTuple):
         tenant = self.mailbox.tenant or "organizations"
         return f"{self.config.mail.oauth_url}/{tenant}/oauth2/v2.0/{endpoint}"
 
-    async def _post(self, endpoint: str, response: type[_Response], **form: str) -> _Response:
+    async def _post[Response](
+        self, endpoint: str, response: type[Response], **form: str
+    ) -> Response:
         body = urlencode({"client_id": self.mailbox.client_id, **form}).encode()
         headers = {"Content-Type": "application/x-www-form-urlencoded"}
         # The host may be internal, since only nodes.yaml can set it.

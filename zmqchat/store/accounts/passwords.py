@@ -67,7 +67,7 @@ def verify_password(password_hash: str | None, password: str) -> bool:
         return False
     try:
         matches = _hasher.verify(password_hash or _dummy_hash(), _as_bytes(password))
-    except (VerificationError, InvalidHashError):
+    except VerificationError, InvalidHashError:
         return False
     return matches and password_hash is not None
 

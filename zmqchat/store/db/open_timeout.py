@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable
-from typing import TypeVar
 
 from zmqchat.errors import NodeStopping, StoreUnavailable
 from zmqchat.tasks import is_cancelled
@@ -12,10 +11,8 @@ from zmqchat.timeouts import scaled
 
 OPEN_TIMEOUT_S = scaled(5.0)  # on timeout, the client is rejected and tries another node
 
-_Result = TypeVar("_Result")
 
-
-async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
+async def with_open_timeout[Result](operation: Awaitable[Result]) -> Result:
     """Await a database call during connection setup; may raise `StoreUnavailable`."""
     try:
         async with asyncio.timeout(OPEN_TIMEOUT_S):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -12,10 +11,8 @@ MAX_PARAMETERS = 500  # well below the limit of 32,766 per statement
 
 _encode = msgspec.json.Encoder().encode
 
-Row = TypeVar("Row")
 
-
-def first_page(rows: Iterable[Row], limit: int) -> tuple[list[Row], bool]:
+def first_page[Row](rows: Iterable[Row], limit: int) -> tuple[list[Row], bool]:
     """Take at most ``limit`` rows and `PAGE_BYTES` of JSON, but always at least one, if available.
 
     Also return whether there are more rows; at most one further row is read from the iterator.
@@ -30,7 +27,7 @@ def first_page(rows: Iterable[Row], limit: int) -> tuple[list[Row], bool]:
     return page, False
 
 
-def batched(values: Iterable[Row]) -> Iterator[Sequence[Row]]:
+def batched[Row](values: Iterable[Row]) -> Iterator[Sequence[Row]]:
     """Split values into batches that fit into a statement."""
     items = list(values)
     for start in range(0, len(items), MAX_PARAMETERS):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Concatenate
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.db.dialects.base import Database
@@ -17,9 +17,6 @@ from zmqchat.store.db.threads import DatabaseThreadPool, run_in_pool
 # Per worker, including the running call. It is twice the default of `connections_per_address`, so
 # that one program cannot fill the queue. That limit alone is no bound: proxies are exempt from it.
 MAX_PENDING_CALLS = 2000
-
-_Args = ParamSpec("_Args")
-_Result = TypeVar("_Result")
 
 
 class _RunningCall(threading.local):
@@ -48,12 +45,12 @@ class SlowWorker:
         self._threads = threads
         self._thread = threads.add_slow_thread(name)
 
-    async def read(
+    async def read[**Args, Result](
         self,
-        function: Callable[Concatenate[Database, _Args], _Result],
-        *args: _Args.args,
-        **kwargs: _Args.kwargs,
-    ) -> _Result:
+        function: Callable[Concatenate[Database, Args], Result],
+        *args: Args.args,
+        **kwargs: Args.kwargs,
+    ) -> Result:
         """Like `Store.read`, but raises `Refused` if too many calls are pending."""
         threads = self._threads
         await threads.check_link()
@@ -61,15 +58,15 @@ class SlowWorker:
             threads.run_on_slow_connection, lambda: function(threads.database, *args, **kwargs)
         )
 
-    async def compute(
-        self, function: Callable[_Args, _Result], *args: _Args.args, **kwargs: _Args.kwargs
-    ) -> _Result:
+    async def compute[**Args, Result](
+        self, function: Callable[Args, Result], *args: Args.args, **kwargs: Args.kwargs
+    ) -> Result:
         """Like `read`, for a function that needs no database."""
         if self.pending_calls >= MAX_PENDING_CALLS:
             raise Refused(ErrorCode.BUSY, f"{MAX_PENDING_CALLS} {self._name} are pending")
         abandoned = threading.Event()
 
-        def run() -> _Result:
+        def run() -> Result:
             _running.abandoned = abandoned
             return function(*args, **kwargs)
 

@@ -6,7 +6,6 @@ import abc
 import asyncio
 import contextlib
 from collections.abc import Mapping
-from typing import Generic, TypeVar
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store.database import Store
@@ -15,8 +14,6 @@ from zmqchat.store.jobs.leases import Lease
 from zmqchat.tasks import PeriodicTask
 
 INTERVAL_S = 1.0
-
-_Account = TypeVar("_Account")
 
 
 class LeasedReader(abc.ABC):
@@ -52,24 +49,24 @@ class LeasedReader(abc.ABC):
                 await self.wake.wait()
 
 
-class ReaderSupervisor(abc.ABC, Generic[_Account]):
+class ReaderSupervisor[Account](abc.ABC):
     """Follows the accounts, the leases and the restore hold. Wake ``task`` when accounts change."""
 
     def __init__(self, description: str, store: Store, holder: str) -> None:
         self._store = store
         self._holder = holder
-        self._readers: dict[str, tuple[_Account, LeasedReader]] = {}  # by channel
+        self._readers: dict[str, tuple[Account, LeasedReader]] = {}  # by channel
         self.task = PeriodicTask(
             description, self._update, lambda: INTERVAL_S, is_needed=self._is_needed
         )
         self.task.run_soon()
 
     @abc.abstractmethod
-    def _list_accounts(self) -> Mapping[str, _Account]:
+    def _list_accounts(self) -> Mapping[str, Account]:
         """Return the accounts to read, by channel. One that has changed gets a new reader."""
 
     @abc.abstractmethod
-    async def _create(self, account: _Account, lease: Lease) -> LeasedReader: ...
+    async def _create(self, account: Account, lease: Lease) -> LeasedReader: ...
 
     async def stop(self) -> None:
         await asyncio.gather(*(reader.stop() for _, reader in self._readers.values()))

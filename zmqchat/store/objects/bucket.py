@@ -13,7 +13,7 @@ import re
 import secrets
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, TypeVar
+from typing import IO, TYPE_CHECKING
 
 from zmqchat.config import Config
 from zmqchat.config.secrets import read_store_credentials
@@ -41,7 +41,6 @@ PAGE_OBJECTS = 1000
 PART_BYTES = 5 * 1024 * 1024  # the smallest part that S3 accepts
 _PROBE_CONTENT = b"zmqchat writes and reads this object to check its access.\n"
 _OBJECT_NAME = re.compile(r"[0-9a-f]{32}")
-_Result = TypeVar("_Result")
 
 
 def open_bucket(
@@ -182,8 +181,8 @@ class Bucket:
         """Send checksums only on demand, because some providers reject them."""
         self._transfers = self._make_client(TRANSFER_TIMEOUT_S, sends_checksums=True)
 
-    def _call(self, request: Callable[[], _Result], name: str | None = None) -> _Result:
-        def attempt() -> _Result:
+    def _call[Result](self, request: Callable[[], Result], name: str | None = None) -> Result:
+        def attempt() -> Result:
             with self._translating(name):
                 return request()
 

@@ -5,24 +5,20 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
-from typing import TypeVar
 
 OBJECTS_AT_ONCE = 16
 
-_Item = TypeVar("_Item")
-_Result = TypeVar("_Result")
 
-
-def run_parallel(
-    work: Callable[[_Item], _Result], items: Iterable[_Item]
-) -> Iterator[tuple[_Item, _Result]]:
+def run_parallel[Item, Result](
+    work: Callable[[Item], Result], items: Iterable[Item]
+) -> Iterator[tuple[Item, Result]]:
     """Start the items in order, and yield each with its result as it ends.
 
     Only the caller's thread reads ``items``. An error is raised once the started ones have ended.
     """
     waiting = iter(items)
     with ThreadPoolExecutor(OBJECTS_AT_ONCE) as pool:
-        running: dict[Future[_Result], _Item] = {}
+        running: dict[Future[Result], Item] = {}
         while True:
             for item in itertools.islice(waiting, OBJECTS_AT_ONCE - len(running)):
                 running[pool.submit(work, item)] = item

@@ -9,7 +9,6 @@ import logging
 import random
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 from zmqchat import backoff
 from zmqchat.store.objects.failures import BucketBusyError, BucketUnreachableError
@@ -19,7 +18,6 @@ log = logging.getLogger(__name__)
 PATIENCE_S = 180.0
 FIRST_PAUSE_S = 0.5
 MAX_PAUSE_S = 15.0
-_Result = TypeVar("_Result")
 
 
 class BucketRetries:
@@ -30,7 +28,7 @@ class BucketRetries:
         self._has_succeeded = False
         self._has_given_up = False  # the remaining requests of the command must not wait again
 
-    def run(self, request: Callable[[], _Result]) -> _Result:
+    def run[Result](self, request: Callable[[], Result]) -> Result:
         deadline: float | None = None
         retries = 0
         while True:

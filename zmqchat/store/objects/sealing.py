@@ -87,7 +87,7 @@ def unseal(pointer: Pointer, number: int, sealed: bytes | memoryview) -> bytes:
     try:
         cipher = _make_cipher(pointer)
         return cipher.decrypt(number.to_bytes(_NONCE_BYTES), sealed, _associated_data(pointer))
-    except (InvalidTag, ValueError):
+    except InvalidTag, ValueError:
         raise ObjectDamagedError(pointer.name) from None
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import datetime
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 import msgspec
 
@@ -29,7 +29,6 @@ from zmqchat.web.rest.operations import operation
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 ZonedTime = Annotated[datetime.datetime, msgspec.Meta(tz=True)]
-_Action = TypeVar("_Action", bound=events.Action)
 
 
 def to_ms(time: datetime.datetime | None) -> int | None:
@@ -42,7 +41,7 @@ class RepeatableRequest(msgspec.Struct, rename="camel", kw_only=True):
     client_id: str | None = None
     version: Number | None = None  # of the case that the agent saw
 
-    def make_repeatable(self, action: _Action) -> _Action:
+    def make_repeatable[Action: events.Action](self, action: Action) -> Action:
         if self.client_id is not None:
             check_name(self.client_id, "clientId")
         return msgspec.structs.replace(action, request_id=self.client_id, seen_version=self.version)

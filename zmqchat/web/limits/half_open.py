@@ -11,15 +11,12 @@ At the limit, a new connection evicts an existing one:
 from __future__ import annotations
 
 from collections import Counter
-from typing import Generic, TypeVar
 
 BROWSER_CONNECTIONS = 6  # connections that a browser opens at once
 GRACE_S = 2.0  # enough for a TLS handshake over a slow network
 
-T = TypeVar("T")
 
-
-class HalfOpenConnections(Generic[T]):
+class HalfOpenConnections[T]:
     """Tracks up to ``limit`` half-open connections."""
 
     def __init__(self, limit: int) -> None:

@@ -186,7 +186,7 @@ def _parse_response(node: NodeRecord, response: HttpResponse) -> NodeResponse:
         return NodeResponse(node, text.decode())
     try:
         body = _decode(text)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return NodeResponse(node, problem=f"unexpected response, HTTP status {status}")
     if status == HTTPStatus.NOT_FOUND:
         return NodeResponse(node, problem=f"{body.msg}; the node may run an older version")

@@ -249,7 +249,7 @@ class NodeMonitor:
         try:
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
                 replaced = await self._store.read(nodes.last_replaced, own.name)
-        except (TimeoutError, StoreUnavailable):  # reported in `NodeStatus.database`
+        except TimeoutError, StoreUnavailable:  # reported in `NodeStatus.database`
             return ""
         if replaced is None or self._clock.now_ms() > replaced.at_ms + nodes.REPLACED_TTL_MS:
             return ""

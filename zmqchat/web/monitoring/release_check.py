@@ -84,7 +84,7 @@ def _is_from_node(response: NodeResponse, database: str) -> bool:
     has_header: bool = response.data.headers.get("Server") == "zmqchat"
     try:
         body = msgspec.json.decode(response.data.body, type=_ReadyBody)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return has_header
     if isinstance(body.data, _NodeIdentity):
         return body.data.node == response.node.name and _may_be_same(database, body.data.database)

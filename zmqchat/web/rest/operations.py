@@ -10,7 +10,7 @@ import enum
 import inspect
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import Annotated, Any, Literal, NamedTuple, TypeVar, get_args, get_origin
+from typing import Annotated, Any, Literal, NamedTuple, get_args, get_origin
 
 from msgspec import Meta
 
@@ -28,7 +28,6 @@ ROW_ID = "[0-9]{1,18}"
 DIGITS = "[0-9]+"
 
 DisplayNames = dict[str, str]  # account name -> display name
-Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 class Only(enum.Enum):
@@ -75,7 +74,7 @@ class Operation(NamedTuple):
 _registry: dict[Callable[..., Any], Operation] = {}
 
 
-def operation(
+def operation[Method: Callable[..., Any]](
     path: str,
     right: Right,
     summary: str,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from prometheus_client import CollectorRegistry
 
@@ -21,8 +21,6 @@ from zmqchat.web.auth.access import AccessControl
 from zmqchat.web.auth.sso.service import SingleSignOn
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.monitoring.node_status import NodeMonitor
-
-_Component = TypeVar("_Component")
 
 
 class Services(NamedTuple):
@@ -45,9 +43,9 @@ class Services(NamedTuple):
     stopping: asyncio.Event  # setting it stops the node, just like SIGTERM
     components: dict[type, Any]  # those of the features, and their joined `FeatureData`, by class
 
-    def component(self, class_: type[_Component]) -> _Component:
+    def component[Component](self, class_: type[Component]) -> Component:
         """Return an object that a feature has declared in its ``components``."""
-        return cast("_Component", self.components[class_])
+        return cast("Component", self.components[class_])
 
     @property
     def config(self) -> Config:

@@ -24,7 +24,7 @@ def find_unknown_field(body: bytes, request: Any, returned: Any = None) -> str |
 def _find(json: bytes | msgspec.Raw, known: _KnownFields, path: str) -> str | None:
     try:
         value = _decode(json)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if isinstance(value, list):
         objects = (item for item in value if memoryview(item)[0] == ord("{"))

@@ -93,7 +93,7 @@ class HeifFilter(PictureFilter):
             }
             kinds = _item_kinds(box, *children[b"iinf"])
             extents = list(itertools.islice(_extents(box, *children[b"iloc"]), _MAX_EXTENTS + 1))
-        except (KeyError, IndexError, struct.error):
+        except KeyError, IndexError, struct.error:
             raise self._corrupt_error() from None
         if len(extents) > _MAX_EXTENTS:
             raise self._corrupt_error()

@@ -13,7 +13,7 @@ import subprocess
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple, Self, TypeVar
+from typing import Any, NamedTuple, Self
 
 from tests.support.accounts import PASSWORD, Person, ask, data_of, sign_in, visitor
 from tests.support.cluster_processes import ClusterProcesses
@@ -26,8 +26,6 @@ from tests.tools.bench.cluster.simulated_desks import Desk, run_desks
 from tests.tools.bench.load import Figures, settle
 from tests.tools.bench.servers import BenchError
 from tests.tools.faults.links import HOST, Network, RequestFault, Way
-
-T = TypeVar("T")
 
 SHOP = "https://shop.example"
 _AT_ONCE = 20  # while setting up
@@ -255,7 +253,7 @@ def create_staff(build: Build, shape: Shape, url: str) -> None:
     subprocess.run(build.command((staff.__file__, url, PASSWORD, *teams)), check=True)
 
 
-async def map_numbers(
+async def map_numbers[T](
     work: Callable[[int], Awaitable[T]], count: int, at_once: int = _AT_ONCE
 ) -> list[T]:
     slots = asyncio.Semaphore(at_once)

@@ -144,7 +144,9 @@ class OpenChats(PacedLoad):
     async def warm_up(self) -> None:
         desks = self.installation.desks
         agents = range(len(desks))
-        self._customers = await asyncio.gather(*map(self.people.begin_chat, desks, agents))
+        self._customers = await asyncio.gather(
+            *map(self.people.begin_chat, desks, agents, strict=False)
+        )
         await asyncio.gather(*map(self._step_when_free, agents))
 
     async def run(self) -> int:

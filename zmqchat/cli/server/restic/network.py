@@ -39,6 +39,6 @@ def _needs_proxy(host: str) -> bool:
 
     try:
         results = socket.getaddrinfo(host, None)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return True  # perhaps only the proxy can resolve it
     return all(is_public(str(address[0])) for *_, address in results)

@@ -127,5 +127,5 @@ def is_intact(pointer: sealing.Pointer, path: Path) -> bool:
             for number in range(pointer.chunk_count):
                 sealing.unseal(pointer, number, source.read(sealing.SEALED_BYTES))
             return not source.read(1)
-    except (FileNotFoundError, sealing.ObjectDamagedError):
+    except FileNotFoundError, sealing.ObjectDamagedError:
         return False

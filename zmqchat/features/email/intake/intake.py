@@ -181,7 +181,7 @@ class Intake:
         except DiskFullError:
             self._services.limiter.rejection_counts["free_disk_bytes"] += 1
             raise
-        except (OSError, StoreUnavailable, quota.SenderFloodError):
+        except OSError, StoreUnavailable, quota.SenderFloodError:
             raise
         except Exception:
             log.exception("cannot store an e-mail, storing a placeholder instead")

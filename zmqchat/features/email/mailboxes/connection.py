@@ -8,7 +8,7 @@ import importlib
 import socket
 from collections.abc import AsyncIterator, Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, TypeVar, TypeVarTuple
+from typing import TYPE_CHECKING
 
 from zmqchat.config import MailboxConfig, parse_address
 from zmqchat.features.email.accounts.accounts import (
@@ -25,9 +25,6 @@ if TYPE_CHECKING:
 
 CALL_TIMEOUT_S = 600.0  # ends a response that trickles in; silence has a shorter limit
 
-Result = TypeVar("Result")
-Arguments = TypeVarTuple("Arguments")
-
 
 class ImapConnection:
     """A session and its thread."""
@@ -37,7 +34,9 @@ class ImapConnection:
         self._socket = connection.dup()  # TLS takes over the original
         self._thread = ThreadPoolExecutor(1, "imap")
 
-    async def call(self, method: Callable[[*Arguments], Result], *arguments: *Arguments) -> Result:
+    async def call[*Arguments, Result](
+        self, method: Callable[[*Arguments], Result], *arguments: *Arguments
+    ) -> Result:
         """Run a method of `session`; raise `MailboxError` if it fails."""
         loop = asyncio.get_running_loop()
         try:

@@ -194,7 +194,7 @@ def read_date_ms(value: str) -> int | None:
     try:
         date = email.utils.parsedate_to_datetime(value[:100])
         seconds = date.replace(tzinfo=date.tzinfo or datetime.UTC).timestamp()
-    except (ValueError, OverflowError, IndexError, TypeError):
+    except ValueError, OverflowError, IndexError, TypeError:
         return None
     return int(seconds) * 1000 if seconds >= 0 and date.year < datetime.MAXYEAR else None
 

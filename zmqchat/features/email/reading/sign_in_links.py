@@ -253,7 +253,7 @@ def _read_claims(text: str) -> frozenset[str]:
     try:
         claims = base64.urlsafe_b64decode(text + "==")
         return frozenset(msgspec.json.decode(claims, type=dict[str, msgspec.Raw]))
-    except (ValueError, msgspec.DecodeError, RecursionError):
+    except ValueError, msgspec.DecodeError, RecursionError:
         return frozenset()
 
 

@@ -38,7 +38,7 @@ def main() -> int:
         write_frame(sys.stdout.buffer, b"")  # ready
         while True:
             _serve(sys.stdin.buffer, sys.stdout.buffer)
-    except (EOFError, BrokenPipeError):
+    except EOFError, BrokenPipeError:
         return 0
     except MemoryError:
         return EXIT_NO_MEMORY

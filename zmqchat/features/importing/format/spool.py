@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import sqlite3
 from collections.abc import Iterator
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import msgspec
-
-T = TypeVar("T")
 
 
 def open_scratch_database() -> sqlite3.Connection:
@@ -22,7 +20,7 @@ def open_scratch_database() -> sqlite3.Connection:
     return connection
 
 
-class Spool(Generic[T]):
+class Spool[T]:
     """Temporary records of one type, by group. Adding is fastest before the first read."""
 
     def __init__(self, record_type: type[T]) -> None:

@@ -45,7 +45,7 @@ def read_profile(context: Context, staged: StagedHistory) -> Profile:
     account = staged.history.account or Account(name=staged.name)
     try:
         details, edits = _read_details(context, staged)
-    except (msgspec.ValidationError, Refused, UnicodeError):
+    except msgspec.ValidationError, Refused, UnicodeError:
         context.report.skip(Skip.INVALID, f"{staged.history.place} (details)")
         details, edits = NO_DETAILS, NO_EDITS
     if account.email and not details.preferred_email:

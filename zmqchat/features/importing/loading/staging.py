@@ -6,7 +6,6 @@ import enum
 from array import array
 from collections.abc import Iterable, Iterator
 from datetime import datetime
-from typing import Generic, TypeVar
 
 from msgspec.structs import replace
 
@@ -48,10 +47,8 @@ _REASON_TYPES: tuple[type[enum.StrEnum], ...] = (
 _REASONS = {None, *(reason.value for reasons in _REASON_TYPES for reason in reasons)}
 _CLOCK_TOLERANCE_MS = 1000
 
-T = TypeVar("T")
 
-
-class Buffer(Generic[T]):
+class Buffer[T]:
     """A list that continues on the disk when it is large."""
 
     def __init__(self, record_type: type[T]) -> None:
@@ -138,7 +135,7 @@ class StagedHistory:
         """Convert a time, and limit it to the period from 1970 to now."""
         return max(1, min(to_ms(time), self._now_ms + _CLOCK_TOLERANCE_MS))
 
-    def _counted(self, records: Iterable[T]) -> Iterator[T]:
+    def _counted[T](self, records: Iterable[T]) -> Iterator[T]:
         for record in records:
             self._record_count += 1
             self._check_count(self._record_count, MAX_RECORDS, "records")

@@ -60,7 +60,7 @@ class Threads:
         self._index = 0
         ends = [numbering.find_position(topic.first_seq - 1) + 1 for topic in staged.topics[1:]]
         ends.append(len(staged.seqs))
-        self.all = list(map(Thread, staged.topics, ends)) or [Thread(None, ends[0])]
+        self.all = list(map(Thread, staged.topics, ends, strict=False)) or [Thread(None, ends[0])]
         self.current = self.all[0]
         self.answered_seq = 0
 

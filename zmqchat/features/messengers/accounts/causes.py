@@ -6,7 +6,6 @@ import asyncio
 import logging
 import traceback
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.messengers.interface.context import AccountProblem, MessengerContext
@@ -20,7 +19,6 @@ from zmqchat.timeouts import scaled
 log = logging.getLogger(__name__)
 
 CHECK_TIMEOUT_S = scaled(25.0)
-_Result = TypeVar("_Result")
 
 
 def describe(context: MessengerContext, error: Exception) -> AccountProblem:
@@ -44,9 +42,9 @@ def _prefix(code: str) -> str:
     return "" if code == "unavailable" else f"[{code}] "
 
 
-async def run_check(
-    context: MessengerContext, check: Callable[[], Awaitable[_Result]]
-) -> _Result | AccountProblem:
+async def run_check[Result](
+    context: MessengerContext, check: Callable[[], Awaitable[Result]]
+) -> Result | AccountProblem:
     """Run a messenger's test or probe, and return its result or its problem."""
     if context.problem:
         return context.problem

@@ -24,7 +24,7 @@ class LooseJson:
         """Accept invalid characters in strings. The result is empty if the body is not JSON."""
         try:
             return cls(json.loads(body.decode(errors="replace"), strict=False))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return cls()
 
     def __bool__(self) -> bool:

@@ -59,7 +59,7 @@ class _AccountPoller(LeasedReader):
                 wait_s = await self._poll()
             except TooFastError as error:
                 await self._wait(min(max(error.wait_s, EMPTY_POLL_PAUSE_S), MAX_WAIT_S))
-            except (StoreUnavailable, Refused):  # the node reports these
+            except StoreUnavailable, Refused:  # the node reports these
                 await self._wait(RETRY_DELAYS_S[0])
             except Exception as error:  # noqa: BLE001 - a bug is reported like an outage
                 await self._wait_after_failure(error)

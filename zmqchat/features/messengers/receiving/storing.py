@@ -78,7 +78,7 @@ class IntakeTransaction:
         self.messages.flush()
         self.customers.save()
         self.messages.reply()
-        self.results = list(map(self._add_seqs, updates, results))
+        self.results = list(map(self._add_seqs, updates, results, strict=False))
 
     def complete(self, entry: queries.BacklogEntry) -> None:
         """Store an entry of the backlog, whose downloads have ended."""

@@ -7,7 +7,7 @@ import logging
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar, TypeVarTuple
+from typing import TYPE_CHECKING
 
 from zmqchat.errors import ZmqchatError
 from zmqchat.features.suggestions.model.files import MODEL_ID
@@ -22,9 +22,6 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 MAX_QUEUED = 64
-
-_Result = TypeVar("_Result")
-_Arguments = TypeVarTuple("_Arguments")
 
 
 class ModelUnavailable(ZmqchatError):  # noqa: N818 - names a state
@@ -80,7 +77,9 @@ class Embedder:
         vectors = [await embed_one(text) for text in texts]
         return self._require_encoder().stack(vectors)
 
-    async def run(self, function: Callable[[*_Arguments], _Result], *args: *_Arguments) -> _Result:
+    async def run[*Arguments, Result](
+        self, function: Callable[[*Arguments], Result], *args: *Arguments
+    ) -> Result:
         """Call a short function in the model's thread, or raise `ModelUnavailable`."""
         self._require_encoder()
         if self._queued >= MAX_QUEUED:

@@ -95,7 +95,7 @@ def _is_intact(path: Path) -> bool:
     try:
         with zipfile.ZipFile(path) as archive:
             return archive.testzip() is None
-    except (OSError, EOFError, zipfile.BadZipFile):
+    except OSError, EOFError, zipfile.BadZipFile:
         return False
 
 

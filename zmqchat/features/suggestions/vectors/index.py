@@ -81,7 +81,8 @@ class ExampleIndex:
         nearest = np.zeros(len(self._numbers) + 1, np.float32)
         np.maximum.at(nearest, owners, similarity)
         found, readings = {}, np.vstack([asked, *clauses])
-        for key in _shortlist(readings, replies, {key: nearest[numbers[key]] for key in replies}):
+        scores = {key: float(nearest[numbers[key]]) for key in replies}
+        for key in _shortlist(readings, replies, scores):
             rows = np.flatnonzero(owners == numbers[key])
             closest = rows[np.argsort(similarity[rows], kind="stable")[-NEAREST:]]
             rows = np.union1d(closest, rows[-NEWEST:])
@@ -107,7 +108,7 @@ def _shortlist(
     by_text = {key: (asked @ reply.text).max() for key, reply in replies.items()}
     for key, reply in replies.items():
         if len(reply.questions):
-            nearest[key] = max(nearest[key], _compare(reply.questions, asked).max())
+            nearest[key] = max(nearest[key], float(_compare(reply.questions, asked).max()))
     best = (sorted(scores, key=scores.__getitem__)[-CANDIDATES:] for scores in (by_text, nearest))
     return {NO_REPLY}.union(*best)
 

@@ -99,7 +99,7 @@ class FileWatch:
         for name, inode, device in files:
             try:
                 status = os.stat(name)  # noqa: PTH116 - faster, and this follows every commit
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 return self._start_rescue(name)
             except OSError:  # such as a folder without permissions, which proves nothing
                 continue

@@ -7,7 +7,7 @@ import math
 import secrets
 from collections.abc import Callable, Mapping
 from http import HTTPStatus
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
 import msgspec
@@ -39,8 +39,6 @@ ENTRA_HOSTS = {
     "sts.windows.net",  # the issuers of version 1.0
     "sts.chinacloudapi.cn",
 }
-
-T = TypeVar("T")
 
 
 class ProviderUnreachableError(SsoError):
@@ -294,7 +292,7 @@ class IdentityProvider:
         headers = headers | {"Content-Type": "application/x-www-form-urlencoded"}
         return await self._request(TokenResponse, endpoint, headers, urlencode(fields).encode())
 
-    async def _request(
+    async def _request[T](
         self, kind: type[T], url: str, headers: dict[str, str], body: bytes | None = None
     ) -> T:
         self._check_url(url)
@@ -314,7 +312,7 @@ class IdentityProvider:
 def _read_error(url: str, status: int, body: str) -> SsoError:
     try:
         failure = msgspec.json.decode(body, type=_OAuthFailure)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return SsoError(f"{url} returned status {status}")
     text = f"the provider returned {failure.error!r:.40}: {failure.error_description or ''!r:.200}"
     if status >= HTTPStatus.INTERNAL_SERVER_ERROR or status == HTTPStatus.TOO_MANY_REQUESTS:
@@ -328,7 +326,7 @@ def _read_error(url: str, status: int, body: str) -> SsoError:
     return kind(f"check the client ID and secret: {text}" if kind is ClientRejectedError else text)
 
 
-def _decode(kind: type[T], data: bytes, label: str) -> T:
+def _decode[T](kind: type[T], data: bytes, label: str) -> T:
     try:
         return msgspec.json.decode(data, type=kind)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:

@@ -85,7 +85,7 @@ def verify_signature(
     """Return the payload. ``offered`` lists the algorithms from the discovery document."""
     try:
         header = jwt.get_unverified_header(token)
-    except (jwt.PyJWTError, ValueError, RecursionError):
+    except jwt.PyJWTError, ValueError, RecursionError:
         raise SsoError("the token is not a signed JWT") from None
     algorithm, key_id = str(header.get("alg")), header.get("kid")
     if algorithm not in (allowed := ALGORITHMS.intersection(offered)):
@@ -102,6 +102,6 @@ def verify_signature(
         else:
             try:
                 return bytes(jwt.PyJWS().decode(token, jwt.PyJWK(key, algorithm), [algorithm]))
-            except (jwt.PyJWTError, ValueError, TypeError):
+            except jwt.PyJWTError, ValueError, TypeError:
                 problem = "does not match the token's signature"
     raise SigningKeyError(f"the signing key {key_id!r:.60} {problem}")

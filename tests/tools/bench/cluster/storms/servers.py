@@ -65,7 +65,7 @@ class StormNodes(ClusterProcesses):
         url = f"{self.url_of[name]}/readyz"
         try:
             await AsyncHTTPClient().fetch(url, request_timeout=HEALTH_TIMEOUT_S)
-        except (HTTPClientError, OSError):
+        except HTTPClientError, OSError:
             return False
         return True
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Annotated, Any, Generic, TypeVar
+from typing import Annotated, Any
 
 from msgspec import Meta, field
 
@@ -18,7 +18,6 @@ from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
 
-T = TypeVar("T")
 Code = Annotated[str, Meta(max_length=32)]
 
 
@@ -130,7 +129,7 @@ class Picture(Record):
 
 
 @dataclass(frozen=True, eq=False)
-class Dataset(Generic[T]):
+class Dataset[T]:
     """How the records of a file are looked up."""
 
     name: str

@@ -5,7 +5,7 @@ from __future__ import annotations
 import codecs
 import re
 from collections.abc import Iterator
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import msgspec
 
@@ -14,8 +14,6 @@ from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.sources.archive.members import MANIFEST, Members
 
 MAX_LINE_BYTES = 8_000_000  # also of the manifest
-
-T = TypeVar("T")
 
 
 class Manifest(msgspec.Struct, rename="camel"):
@@ -53,7 +51,7 @@ def line_error(cause: str, path: str, line: int) -> BadImport:
     return BadImport(cause, file=path, record=f"line {line}" if line else "")
 
 
-def decode(data: bytes, record_type: type[T], path: str, line: int = 0) -> T:
+def decode[T](data: bytes, record_type: type[T], path: str, line: int = 0) -> T:
     try:
         try:
             return msgspec.json.decode(data, type=record_type)

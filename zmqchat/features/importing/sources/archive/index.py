@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from zmqchat.features.importing.format.spool import open_scratch_database
 from zmqchat.features.importing.sources.archive.datasets import Dataset
 from zmqchat.features.importing.sources.archive.decoding import decode
 from zmqchat.features.importing.sources.archive.members import list_spellings
 
-T = TypeVar("T")
 Row = tuple[int, str, int | str, str | None, bytes]  # line, group, position, unique value, JSON
 
 
@@ -55,39 +54,39 @@ class RecordIndex:
         rows = self._select(dataset, "line", "WHERE name = ? ORDER BY position LIMIT 1", group)
         return next((f"{dataset.path}, line {line}" for (line,) in rows), "")
 
-    def read_all(self, dataset: Dataset[T]) -> Iterator[T]:
+    def read_all[T](self, dataset: Dataset[T]) -> Iterator[T]:
         return self._read(dataset, "ORDER BY line")
 
-    def read(self, dataset: Dataset[T], group: str, *, by_line: bool = False) -> Iterator[T]:
+    def read[T](self, dataset: Dataset[T], group: str, *, by_line: bool = False) -> Iterator[T]:
         order = "line" if by_line else "position, line"
         return self._read(dataset, f"WHERE name = ? ORDER BY {order}", group)
 
-    def read_range(
+    def read_range[T](
         self, dataset: Dataset[T], group: str, first: int | str, last: int | str
     ) -> Iterator[T]:
         clause = "WHERE name = ? AND position BETWEEN ? AND ? ORDER BY position, line"
         return self._read(dataset, clause, group, first, last)
 
-    def read_at(self, dataset: Dataset[T], group: str, position: str) -> Iterator[T]:
+    def read_at[T](self, dataset: Dataset[T], group: str, position: str) -> Iterator[T]:
         return self.read_range(dataset, group, position, position)
 
-    def first(self, dataset: Dataset[T], group: str) -> T | None:
+    def first[T](self, dataset: Dataset[T], group: str) -> T | None:
         return next(self.read(dataset, group), None)
 
-    def find(self, dataset: Dataset[T], name: str) -> T | None:
+    def find[T](self, dataset: Dataset[T], name: str) -> T | None:
         """Like `first`, for any spelling of a name."""
         return next(
             (one for form in list_spellings(name) for one in self.read(dataset, form)), None
         )
 
-    def last(self, dataset: Dataset[T], group: str) -> T | None:
+    def last[T](self, dataset: Dataset[T], group: str) -> T | None:
         clause = "WHERE name = ? ORDER BY position DESC, line DESC LIMIT 1"
         return next(self._read(dataset, clause, group), None)
 
     def close(self) -> None:
         self._connection.close()
 
-    def _read(self, dataset: Dataset[T], clause: str, *values: object) -> Iterator[T]:
+    def _read[T](self, dataset: Dataset[T], clause: str, *values: object) -> Iterator[T]:
         rows, path = self._select(dataset, "json", clause, *values), dataset.path
         return (decode(data, dataset.record_type, path) for (data,) in rows)
 

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from msgspec import Struct
 
 from zmqchat.features.importing.sources.remote.conversion import UnixTime
 
-T = TypeVar("T")
-
 INCOMING, OUTGOING, ACTIVITY, TEMPLATE = range(4)
 
 
-class ChatwootList(Struct, Generic[T]):
+class ChatwootList[T](Struct):
     """The envelope of most lists."""
 
     payload: list[T]
@@ -137,7 +135,7 @@ class ChatwootMessage(Struct):
     attachments: list[ChatwootAttachment | None] | None = None
 
 
-def dig(value: Any, expected: type[T], *keys: str) -> T:
+def dig[T](value: Any, expected: type[T], *keys: str) -> T:
     """Read from free-form attributes; return an empty value if they have another shape."""
     for key in keys:
         value = value.get(key) if isinstance(value, dict) else None

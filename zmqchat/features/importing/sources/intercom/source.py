@@ -6,7 +6,6 @@ import itertools
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TypeVar
 
 from zmqchat.config import OutgoingProxy
 from zmqchat.features.importing.format import records
@@ -25,8 +24,6 @@ from zmqchat.features.importing.sources.remote.client import (
 from zmqchat.features.importing.sources.remote.source import ListedPage, RemoteContact, RemoteSource
 from zmqchat.features.importing.sources.threads import OutsideThread
 from zmqchat.outbound.http import NO_PROXY
-
-P = TypeVar("P", bound=wire.IntercomPage)
 
 SERVICE = "Intercom"
 REGIONS = {
@@ -151,7 +148,9 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
                 elif macro:
                     self.report.skip(Skip.UNSUPPORTED, "saved replies: macro without a text")
 
-    def _read_pages(self, path: str, shape: type[P], version: str) -> Iterator[P]:
+    def _read_pages[P: wire.IntercomPage](
+        self, path: str, shape: type[P], version: str
+    ) -> Iterator[P]:
         query: dict[str, str | int] = {"per_page": PAGE_SIZE}
         while True:
             page = self.client.get(path, shape, query, {"Intercom-Version": version})

@@ -6,7 +6,6 @@ import re
 from collections.abc import Mapping
 from contextlib import suppress
 from http import HTTPStatus
-from typing import TypeVar
 from urllib.parse import urlencode, urljoin, urlsplit
 
 import msgspec
@@ -16,8 +15,6 @@ from zmqchat.features.importing.format.errors import BadImport, FileUnavailable
 from zmqchat.features.importing.sources.remote.transport import RetryingTransport, is_temporary
 from zmqchat.features.importing.sources.request import MAX_TOKEN_CHARS
 from zmqchat.outbound.http import HttpFailure, HttpResponse
-
-T = TypeVar("T")
 
 MAX_RESPONSE_BYTES = 64 * 1024 * 1024
 MAX_REDIRECTS = 5
@@ -89,7 +86,7 @@ class RemoteClient:
         self._allows_internal = allow_internal
         self._has_responded = False  # until then, a wrong address fails at once
 
-    def get(
+    def get[T](
         self,
         path: str,
         shape: type[T],
@@ -109,7 +106,7 @@ class RemoteClient:
                 return msgspec.json.decode(response.body, type=shape, strict=False)
             except msgspec.ValidationError as error:
                 cause = f"unexpected response: {error}"
-            except (msgspec.DecodeError, UnicodeError, RecursionError):
+            except msgspec.DecodeError, UnicodeError, RecursionError:
                 cause = "the response is not JSON; check the address"
         raise RemoteError(cause, self.service, path, status)
 
@@ -162,6 +159,6 @@ class RemoteClient:
                 return response
             try:
                 previous, url = url, urljoin(url, response.headers["location"])
-            except (KeyError, ValueError):
+            except KeyError, ValueError:
                 break
         raise FileUnavailable("invalid address, or too many redirects")

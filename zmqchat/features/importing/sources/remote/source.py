@@ -6,7 +6,7 @@ import abc
 import hashlib
 from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
@@ -33,9 +33,6 @@ class Listed(Protocol):
     def contact_id(self) -> records.OutsideId | None: ...
 
 
-L = TypeVar("L", bound=Listed)
-
-
 class ListedPage(NamedTuple):
     """A page of the list of conversations."""
 
@@ -50,7 +47,7 @@ class RemoteContact(NamedTuple):
     details: dict[str, Any]
 
 
-class RemoteSource(Source, Generic[L]):
+class RemoteSource[L: Listed](Source):
     """Fetches nothing of a customer whose conversations are unchanged since an earlier run."""
 
     def __init__(self, client: RemoteClient, listed_type: type[L]) -> None:

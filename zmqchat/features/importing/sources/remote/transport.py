@@ -6,12 +6,10 @@ import asyncio
 import time
 from collections.abc import Callable, Coroutine, Mapping
 from http import HTTPStatus
-from typing import Any, TypeVar
+from typing import Any
 
 from zmqchat.config import OutgoingProxy
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse
-
-T = TypeVar("T")
 
 TIMEOUT_S = 120.0
 RETRY_DELAYS_S = (1.0, 4.0, 15.0)
@@ -57,7 +55,7 @@ class RetryingTransport:
         self._internal.close()
         self._runner.close()
 
-    def _run(self, work: Coroutine[Any, Any, T]) -> T:
+    def _run[T](self, work: Coroutine[Any, Any, T]) -> T:
         loop = self._runner.get_loop()
         task = loop.create_task(work)
         while not task.done():
