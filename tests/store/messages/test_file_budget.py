@@ -1,8 +1,7 @@
 """The limit on the bytes that a node's jobs hold together."""
 
 import asyncio
-
-import pytest
+import contextlib
 
 from zmqchat.store.messages.file_budget import MAX_SMALL_BYTES, FileBudget
 
@@ -37,48 +36,53 @@ class Jobs:
                 self.running.remove(name)
 
 
-@pytest.fixture
-async def jobs():
+@contextlib.asynccontextmanager
+async def running_jobs():
     jobs = Jobs()
     yield jobs
     await jobs.end(*jobs.tasks)
     assert (jobs.budget.held, jobs.budget.waiting) == (0, 0)
 
 
-async def test_jobs_run_together_up_to_the_limit(jobs):
-    await jobs.start(a=6, b=4, c=2)
-    assert jobs.running == ["a", "b"]
-    await jobs.end("b")
-    assert jobs.running == ["a", "c"]
+async def test_jobs_run_together_up_to_the_limit():
+    async with running_jobs() as jobs:
+        await jobs.start(a=6, b=4, c=2)
+        assert jobs.running == ["a", "b"]
+        await jobs.end("b")
+        assert jobs.running == ["a", "c"]
 
 
-async def test_a_later_job_does_not_overtake_although_it_fits(jobs):
-    await jobs.start(a=6, b=6, c=2)
-    assert jobs.running == ["a"]
-    assert not jobs.budget.has_room(2 * MIB)
-    await jobs.end("a")
-    assert jobs.running == ["b", "c"]
-    assert jobs.budget.has_room(2 * MIB)
+async def test_a_later_job_does_not_overtake_although_it_fits():
+    async with running_jobs() as jobs:
+        await jobs.start(a=6, b=6, c=2)
+        assert jobs.running == ["a"]
+        assert not jobs.budget.has_room(2 * MIB)
+        await jobs.end("a")
+        assert jobs.running == ["b", "c"]
+        assert jobs.budget.has_room(2 * MIB)
 
 
-async def test_a_job_above_the_limit_runs_alone_but_small_ones_pass(jobs):
-    await jobs.start(a=2, huge=50, b=2)
-    await jobs.end("a")
-    await jobs.start(small=MAX_SMALL_BYTES / MIB)
-    assert jobs.running == ["huge", "small"]
-    assert jobs.budget.has_room(MAX_SMALL_BYTES)
-    await jobs.end("huge")
-    assert jobs.running == ["small", "b"]
+async def test_a_job_above_the_limit_runs_alone_but_small_ones_pass():
+    async with running_jobs() as jobs:
+        await jobs.start(a=2, huge=50, b=2)
+        await jobs.end("a")
+        await jobs.start(small=MAX_SMALL_BYTES / MIB)
+        assert jobs.running == ["huge", "small"]
+        assert jobs.budget.has_room(MAX_SMALL_BYTES)
+        await jobs.end("huge")
+        assert jobs.running == ["small", "b"]
 
 
-async def test_a_cancelled_job_makes_way_for_the_next(jobs):
-    await jobs.start(a=6, b=6, c=2)
-    await jobs.end("b")
-    assert jobs.running == ["a", "c"]
+async def test_a_cancelled_job_makes_way_for_the_next():
+    async with running_jobs() as jobs:
+        await jobs.start(a=6, b=6, c=2)
+        await jobs.end("b")
+        assert jobs.running == ["a", "c"]
 
 
-async def test_a_job_that_is_cancelled_as_it_is_admitted_returns_its_bytes(jobs):
-    await jobs.start(a=6, b=6, c=6)
-    await jobs.end("a", "b")
-    assert jobs.running == ["c"]
-    assert jobs.budget.held == 6 * MIB
+async def test_a_job_that_is_cancelled_as_it_is_admitted_returns_its_bytes():
+    async with running_jobs() as jobs:
+        await jobs.start(a=6, b=6, c=6)
+        await jobs.end("a", "b")
+        assert jobs.running == ["c"]
+        assert jobs.budget.held == 6 * MIB
