@@ -14,6 +14,7 @@ import os
 import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from http.client import responses
+from typing import Self
 from urllib.parse import urlsplit
 
 from zmqchat.config import OutgoingProxy
@@ -62,6 +63,12 @@ class CheckedHttpClient:
         self._proxy = proxy
         self._pool = ConnectionPool()
         self._resolvers: dict[tuple[str, str], CheckedResolver] = {}  # least recently used first
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
 
     async def request(
         self, url: str, body: bytes | None, headers: dict[str, str], max_response_bytes: int
