@@ -53,7 +53,7 @@ from zmqchat.store.db.transactions import open_database
 
 async def test_all_login_methods(tmp_path: Path) -> None:
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
-    vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
+    vouched = jwt.encode(claims, jwt.Key.load(SITE_SECRET, "HS256"))
 
     async def who(url: str, login: Login) -> tuple[Welcome, str | None]:
         async with Client.connect(url, login) as client:
@@ -129,7 +129,7 @@ async def test_failed_site_token_callback_is_retried(tmp_path: Path) -> None:
     def make_token() -> str:
         if (told := answers.pop(0)) is None:
             raise OSError("the site restarts")
-        return jwt.encode(told, SITE_SECRET, algorithm="HS256")
+        return jwt.encode(told, jwt.Key.load(SITE_SECRET, "HS256"))
 
     async with (
         world(tmp_path) as here,
@@ -143,7 +143,7 @@ async def test_failed_site_token_callback_is_retried(tmp_path: Path) -> None:
 
 async def test_site_user_logs_in_again_after_password_change(tmp_path: Path) -> None:
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
-    vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
+    vouched = jwt.encode(claims, jwt.Key.load(SITE_SECRET, "HS256"))
     async with (
         world(tmp_path) as here,
         Client.connect(here.url, SiteUser(vouched), retries=100) as client,

@@ -40,10 +40,12 @@ def test_identity_round_trip(purpose: Purpose) -> None:
 def test_tokens_are_compatible_with_pyjwt() -> None:
     """Older nodes use PyJWT, and identities last a year."""
     key, claims = TOKENS._keys[Purpose.IDENTITY], msgspec.to_builtins(IDENTITY_CLAIMS)
-    signed = jwt.encode(claims, key, algorithm="HS256")
+    signed = jwt.encode(claims, jwt.Key.load(key, "HS256"))
     assert TOKENS.read(Purpose.IDENTITY, UserToken, signed, NOW_MS) == IDENTITY_CLAIMS
     own = TOKENS.make(Purpose.IDENTITY, IDENTITY_CLAIMS)
-    read = jwt.PyJWT({"verify_iat": False, "verify_exp": False}).decode(own, key, ["HS256"])
+    read = jwt.PyJWT({"verify_iat": False, "verify_exp": False}).decode(
+        own, jwt.Key.load(key, "HS256")
+    )
     assert read == claims
 
 
@@ -104,8 +106,8 @@ CLAIMS: dict[str, Any] = {
         "." * 1000,
         forged({"alg": "none", "typ": "JWT"}, CLAIMS),
         forged({"alg": "HS256", "typ": "JWT"}, CLAIMS),
-        jwt.encode(CLAIMS, "x" * 64, algorithm="HS512"),
-        jwt.encode(CLAIMS, SECRET, algorithm="HS256"),
+        jwt.encode(CLAIMS, jwt.Key.load("x" * 64, "HS512")),
+        jwt.encode(CLAIMS, jwt.Key.load(SECRET, "HS256")),
     ],
 )
 def test_forged_token_is_rejected(text: str) -> None:
@@ -150,7 +152,9 @@ SITE = SiteTokens({"shop": SECRET, "bank": SECRET[::-1]})
 def site_claims(secret: bytes = SECRET, **claims: Any) -> str:
     """Return valid site claims, with the given overrides."""
     whole = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": NOW_S + 300, **claims}
-    return jwt.encode({k: v for k, v in whole.items() if v is not None}, secret, algorithm="HS256")
+    return jwt.encode(
+        {k: v for k, v in whole.items() if v is not None}, jwt.Key.load(secret, "HS256")
+    )
 
 
 def test_site_token_identifies_user() -> None:

@@ -74,7 +74,7 @@ async def write_as_customer(admin, customer, client):
         said={"fields": {CARD: "name", "Text": CARD, "Number": int(CARD.replace(" ", ""))}},
     )
     claims = {"iss": "shop", "sub": "42", "name": CARD, "exp": int(time.time()) + 240}
-    token = jwt.encode(claims, await admin.secret("site/shop"))
+    token = jwt.encode(claims, jwt.Key.load(await admin.secret("site/shop"), "HS256"))
     granted = data_of(await ask(f"{admin.url}/api/identity", body={"token": token}))
     assert granted["displayName"] == MASKED
 

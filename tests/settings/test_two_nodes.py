@@ -250,7 +250,9 @@ async def test_site_secret_and_identity_policy_apply_on_the_other_node(tmp_path)
         async def signs_in(secret):
             await synchronized(first, second)
             claims = {"iss": "shop", "sub": "42", "exp": int(time.time()) + 100}
-            return (await ask(url, body={"token": jwt.encode(claims, secret)})).code == 200
+            return (
+                await ask(url, body={"token": jwt.encode(claims, jwt.Key.load(secret, "HS256"))})
+            ).code == 200
 
         old = await first.secret("site/shop")
         assert await signs_in(old)

@@ -88,7 +88,7 @@ class PushService(ThreadingHTTPServer):
     def _is_authorized(self, header: str, subscriber: Subscriber) -> bool:
         token, key = header.removeprefix("vapid t=").split(", k=")
         public = ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), base64url_decode(key))
-        claims = jwt.decode(token, public, ["ES256"], audience=self.origin)
+        claims = jwt.decode(token, jwt.Key.load(public, "ES256"), audience=self.origin)
         return (
             subscriber.server_key in (None, key)
             and claims["exp"] <= time.time() + 86_400

@@ -97,7 +97,7 @@ def signed(tokens: Tokens, purpose: Purpose = Purpose.IDENTITY, **claims: Any) -
 def vouched(**claims: Any) -> dict[str, str]:
     """Return the identity request that the shop's page sends for its user."""
     now = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": 0, **claims}
-    return {"token": jwt.encode(now, SITE_SECRET, algorithm="HS256")}
+    return {"token": jwt.encode(now, jwt.Key.load(SITE_SECRET, "HS256"))}
 
 
 async def noted(here: World) -> dict[str, list[AuditEntry]]:

@@ -321,8 +321,7 @@ def _read_site_token(text: str, key: bytes) -> SiteClaims:
     try:
         claims = jwt.decode(
             _check_length(text, MAX_SITE_TOKEN_CHARS),
-            key,
-            algorithms=[ALGORITHM],
+            jwt.Key.load(key, ALGORITHM),
             # PyJWT checks only the signature; `_check_times` uses the database's clock.
             options={
                 "verify_exp": False,

@@ -101,7 +101,7 @@ def authorization(private_key: str, endpoint: str, contact: str, now_s: float) -
 @functools.lru_cache(64)
 def _sign(private_key: str, origin: str, contact: str, expires_at: int) -> str:
     claims = {"aud": origin, "sub": contact, "exp": expires_at}
-    token = jwt.encode(claims, _load_key(private_key), "ES256")
+    token = jwt.encode(claims, jwt.Key.load(_load_key(private_key), "ES256"))
     return f"vapid t={token}, k={public_key(private_key)}"
 
 

@@ -192,7 +192,7 @@ def test_node_js_sends_and_downloads_a_file(project, staff):
 def test_address_and_fields_of_the_token_are_stored(project, staff):
     claims = {"iss": "shop", "sub": "7", "exp": int(time.time()) + 300}
     claims |= {"email": "zoe@home.example", "email_verified": True, "fields": {"Plan": "pro"}}
-    token = jwt.encode(claims, SECRET)
+    token = jwt.encode(claims, jwt.Key.load(SECRET, "HS256"))
     (project / "sign-in.js").write_text(SIGN_IN)
     run(project, "node", "--experimental-websocket", "sign-in.js", staff.urls[0], token)
     with staff.transactions() as transactions:

@@ -19,4 +19,6 @@ END_IDENTITY = """() => {
 def make_token(account: str, *, is_expired: bool = False) -> str:
     site, user = account.split(":")
     expiry = int(time.time()) + (-600 if is_expired else 280)
-    return jwt.encode({"iss": site, "sub": user, "name": user, "exp": expiry}, SECRET)
+    return jwt.encode(
+        {"iss": site, "sub": user, "name": user, "exp": expiry}, jwt.Key.load(SECRET, "HS256")
+    )

@@ -92,7 +92,7 @@ def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
     now_s = int(time.time()) + 1
     wait_for(widget.page, 1, lambda: [1] * (time.time() > now_s))
     claims = {"iss": "shop", "sub": "kai", "iat": now_s, "exp": now_s + 280, "email": "k@a.example"}
-    widget.page.goto(page_of(shop, jwt.encode(claims, SECRET)))
+    widget.page.goto(page_of(shop, jwt.encode(claims, jwt.Key.load(SECRET, "HS256"))))
     widget.call("open")
     expect(widget.frame.locator("#status")).to_have_attribute("data-state", "online")
     expect(widget.box).to_have_value("")

@@ -137,7 +137,7 @@ def shop_and_cluster(
 
 def token_of(user: str, name: str, *, secret: str = SECRET) -> str:
     claims = {"iss": "shop", "sub": user, "name": name, "exp": int(time.time()) + 120}
-    return jwt.encode(claims, secret, algorithm="HS256")
+    return jwt.encode(claims, jwt.Key.load(secret, "HS256"))
 
 
 def who(user: str, name: str, **options: str) -> str:

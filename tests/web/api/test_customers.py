@@ -22,7 +22,7 @@ PAGE = "https://shop.example/tents"
 def token(**claims: Any) -> str:
     """A site-signed token for a user."""
     whole = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": int(time.time()) + 100, **claims}
-    return jwt.encode(whole, SITE_SECRET, algorithm="HS256")
+    return jwt.encode(whole, jwt.Key.load(SITE_SECRET, "HS256"))
 
 
 async def test_profile_data_is_stored_by_source(tmp_path: Path) -> None:

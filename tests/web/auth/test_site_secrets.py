@@ -16,7 +16,9 @@ async def test_new_secrets_and_policy_apply_at_once(tmp_path):
             return data_of(await post(here, here["root"], f"/api/settings/{path}", body))
 
         async def identify(secret):
-            token = jwt.encode({"iss": "blog", "sub": "7", "exp": time.time() + 60}, secret)
+            token = jwt.encode(
+                {"iss": "blog", "sub": "7", "exp": time.time() + 60}, jwt.Key.load(secret, "HS256")
+            )
             return await ask(f"{here.url}/api/identity", body={"token": token})
 
         for origin in ("https://a.blog.example", "https://blog.example"):

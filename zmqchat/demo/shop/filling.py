@@ -45,7 +45,9 @@ class Shop:
 
     def site_token(self, claims: dict[str, Any]) -> str:
         expiry = int(time.time()) + _TOKEN_LIFETIME_S
-        return jwt.encode({**claims, "iss": SITE, "exp": expiry}, self._site_secret)
+        return jwt.encode(
+            {**claims, "iss": SITE, "exp": expiry}, jwt.Key.load(self._site_secret, "HS256")
+        )
 
     def configure(self, folder: Path) -> dict[str, Any]:
         """Write the messenger's secrets beside nodes.yaml, and return the keys for that file."""

@@ -42,13 +42,13 @@ def shop(tmp_path, windows: Windows) -> Iterator[Website]:
 def identify_with_site_data() -> str:
     """Build a host page's call with both signed and unsigned data."""
     signed = json.loads(who("77", "Zoé"))
-    claims = jwt.decode(signed["token"], SECRET, algorithms=["HS256"])
+    claims = jwt.decode(signed["token"], jwt.Key.load(SECRET, "HS256"))
     claims |= {
         "email": "zoe@example.com",
         "email_verified": True,
         "fields": {"Plan": "pro", "Orders": 3},
     }
-    signed["token"] = jwt.encode(claims, SECRET, algorithm="HS256")
+    signed["token"] = jwt.encode(claims, jwt.Key.load(SECRET, "HS256"))
     signed |= {"fields": {"Cart": "2 tents", "Voucher": "SPRING"}}
     return f'zmqchat("identify", {json.dumps(signed)})'
 

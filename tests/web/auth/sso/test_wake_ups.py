@@ -42,7 +42,7 @@ class Issuer:
     def sign(self, **claims):
         now = time.time()
         claims |= {"iss": self.url, "aud": CLIENT_ID, "iat": now, "exp": now + 3600}
-        return jwt.encode(claims, self._key, "EdDSA")
+        return jwt.encode(claims, jwt.Key.load(self._key, "EdDSA"))
 
     async def describe(self, _request):
         """Respond with the discovery document, which also serves as the key set."""
