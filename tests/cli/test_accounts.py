@@ -320,7 +320,7 @@ def test_tables_escape_control_characters_and_markup(run: Run) -> None:
     )
     out = run("audit").out
     assert "\x1b" not in out
-    assert "\N{REPLACEMENT CHARACTER}[2J[red]x" in out
+    assert "\\u001b[2J[red]x" in out
 
 
 # -- export, erase, purge -----------------------------------------------------------------------

@@ -27,6 +27,7 @@ from zmqchat.cli.common import (
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.daily_backup import daily_backup
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import StartError
 from zmqchat.service_account import rights_for
@@ -73,7 +74,7 @@ def backup(config: Config, path: str, base: BinaryIO | None, without_moved_files
     """
     save = functools.partial(_save, config, base, is_complete=not without_moved_files)
     if path != "-":
-        click.echo(f"{Path(path)}: {_describe_backup(save(Path(path)))}")
+        echo(f"{Path(path)}: {_describe_backup(save(Path(path)))}")
         return
     if sys.stdout.isatty():
         raise click.UsageError("refusing to write a backup to a terminal; redirect the output")
@@ -83,7 +84,7 @@ def backup(config: Config, path: str, base: BinaryIO | None, without_moved_files
     with content:  # it is already deleted, in case the pipeline is killed
         shutil.copyfileobj(content, sys.stdout.buffer)
     sys.stdout.buffer.flush()
-    click.echo(f"stdout: {_describe_backup(manifest)}", err=True)
+    echo(f"stdout: {_describe_backup(manifest)}", err=True)
 
 
 def _save(config: Config, base: BinaryIO | None, file: Path, *, is_complete: bool) -> Manifest:
@@ -125,23 +126,23 @@ def verify(path: Path) -> int:
 
     with Progress() as progress:
         manifest, problems, warnings = inspect_backup(path, progress)
-    click.echo(f"{path}: {_describe_backup(manifest)}")
+    echo(f"{path}: {_describe_backup(manifest)}")
     _warn_of_wal(path, manifest)
     for warning in warnings:
         warn(warning.text)
     for problem in problems:
-        click.echo(f"error: {problem.text}")
+        echo(f"error: {problem.text}")
     for line in _advise(problems):
-        click.echo(line)
+        echo(line)
     if problems:
         return ERROR
     if manifest.is_plain:
-        click.echo("OK: the database is consistent; it has no checksums to compare")
+        echo("OK: the database is consistent; it has no checksums to compare")
     elif moved_count := _count_moved_files(path):
         moved = format_count(moved_count, "moved file")
-        click.echo(f"OK: the backup is intact; it needs the bucket for {moved}")
+        echo(f"OK: the backup is intact; it needs the bucket for {moved}")
     else:
-        click.echo("OK: the backup is complete and intact")
+        echo("OK: the backup is complete and intact")
     return SUCCESS
 
 
@@ -238,13 +239,13 @@ def restore_file(
             report=progress,
             temp_folder=temp_folder,
         )
-    click.echo(summary)
+    echo(summary)
     if erasures:
-        click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
+        echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
     _report_gaps(location, gaps)
     _report_changes(changes)
     _warn_of_unknown_erasures(repeat_since_ms)
-    click.echo(
+    echo(
         "e-mail, messengers, webhooks and automatic deletion are paused"
         " until you run zmqchat confirm-restore"
     )
@@ -263,7 +264,7 @@ def _report_gaps(location: str, gaps: list[CarryOverGap]) -> None:
 
 def _report_changes(changes: RepeatedChanges) -> None:
     for description in changes.kept:
-        click.echo(f"kept {description}")
+        echo(f"kept {description}")
     for name in changes.not_disabled:
         warn(
             f"{name!r} was disabled after the backup, but stays enabled as its last admin;"
@@ -312,7 +313,7 @@ def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> st
             migrate_database(config)
             count = inspect_database(config.database).rows["messages"]
     except HalfRestoredError:  # the operator has already given up its messages
-        click.echo("note: an earlier restore was interrupted; starting it again", err=True)
+        echo("note: an earlier restore was interrupted; starting it again", err=True)
         return dialect.location
     state = "is damaged" if count is None else f"has {format_count(count, 'message')}"
     question = (
@@ -343,11 +344,9 @@ def confirm_restore(config: Config, yes: bool) -> None:
     with open_database(config) as transactions:
         was_paused = restore_hold.confirm(transactions, OPERATOR)
     if was_paused:
-        click.echo(
-            "restore confirmed: e-mail, messengers, webhooks and automatic deletion have resumed"
-        )
+        echo("restore confirmed: e-mail, messengers, webhooks and automatic deletion have resumed")
     else:
-        click.echo("no restore is waiting for confirmation")
+        echo("no restore is waiting for confirmation")
 
 
 @click.command()
@@ -370,7 +369,7 @@ def confirm_date(config: Config, today: datetime.datetime) -> None:
                 f"the database's clock shows {shown}, not {today.date()}; correct the clock, or"
                 " give today's date"
             )
-    click.echo("date confirmed: old data and backups expire by the clock")
+    echo("date confirmed: old data and backups expire by the clock")
 
 
 @click.command()
@@ -387,7 +386,7 @@ def confirm_new_db(config: Config) -> None:
     with open_database(config) as transactions:
         backup_identity.mark_chosen(transactions)
         backup_health.clear(transactions, CauseCode.DATABASE_VANISHED)
-    click.echo("database confirmed: daily backups continue with it, and earlier ones will expire")
+    echo("database confirmed: daily backups continue with it, and earlier ones will expire")
 
 
 def _describe_backup(manifest: Manifest) -> str:

@@ -9,6 +9,7 @@ import click
 
 from zmqchat import config
 from zmqchat.cli.common import ERROR, SUCCESS, with_config, write_json
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import replace_file
 from zmqchat.service_account import rights_for
@@ -91,7 +92,7 @@ def _wait_for_order(folder: CertificateFolder, last_order_at: int) -> None:
 def _print_status(status: CertificateStatus) -> None:
     from zmqchat.web.certificates.folder import format_time
 
-    click.echo(status.summary)
+    echo(status.summary)
     if status.failed_at is not None:
-        click.echo(f"the last order failed on {format_time(status.failed_at)}: {status.error}")
-    click.echo(f"next order: {format_time(status.renews_at)}")
+        echo(f"the last order failed on {format_time(status.failed_at)}: {status.error}")
+    echo(f"next order: {format_time(status.renews_at)}")

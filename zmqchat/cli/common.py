@@ -17,6 +17,7 @@ import msgspec
 
 from zmqchat import config
 from zmqchat.cli import config_file
+from zmqchat.cli.terminal import echo, echo_json, escape_controls
 from zmqchat.file_access import match_directory_owner
 from zmqchat.protocol.names import name_problem, normalize_name
 
@@ -106,7 +107,7 @@ def migrate_database(cfg: config.Config, *, is_quiet: bool = False) -> list[str]
     context = click.get_current_context(silent=True)
     if _FIRST_MIGRATION in applied and context is not None and not is_quiet:
         source = config_file.describe_source(context.meta.get(_FILE_KEY))
-        click.echo(f"note: created a new database, {dialect.location} ({source})", err=True)
+        echo(f"note: created a new database, {dialect.location} ({source})", err=True)
     return applied
 
 
@@ -124,7 +125,7 @@ def open_database(
 
 
 def warn(text: str) -> None:
-    click.echo(f"warning: {text}", err=True)
+    echo(f"warning: {text}", err=True)
 
 
 def parse_account_name(_: click.Context, param: click.Parameter, name: str) -> str:
@@ -160,14 +161,14 @@ def confirm_action(question: str, *, yes: bool) -> bool:
         raise click.UsageError(
             "no terminal to prompt for confirmation; use --yes", click.get_current_context()
         )
-    return click.confirm(question)
+    return click.confirm(escape_controls(question))
 
 
 PIPED_TABLE_WIDTH = 1000  # table width when the output is piped; wide enough to avoid wrapping
 
 
 def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
-    """Print a table; control characters in cells are replaced."""
+    """Print a table. Invisible characters are marked, as in user names from failed sign-ins."""
     from rich import box
     from rich.console import Console
     from rich.table import Table
@@ -175,14 +176,13 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
     table = Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False, collapse_padding=True)
     for row in rows:
-        table.add_row(*(Text(_sanitize(cell)) for cell in row))
+        table.add_row(*(Text(_mark_invisible(escape_controls(cell))) for cell in row))
     Console(width=None if sys.stdout.isatty() else PIPED_TABLE_WIDTH).print(table)
 
 
-def _sanitize(text: str) -> str:
-    """Replace control characters, which can appear in user names from failed sign-ins."""
+def _mark_invisible(text: str) -> str:
     return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 
 
 def write_json(content: object) -> None:
-    click.echo(msgspec.json.encode(content))
+    echo_json(msgspec.json.encode(content))

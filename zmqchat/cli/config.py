@@ -13,6 +13,7 @@ from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.checks import find_messenger_errors, require_store_client
+from zmqchat.cli.terminal import echo
 from zmqchat.config.environment import overridden_keys
 from zmqchat.config.printing import as_yaml_with_sources
 from zmqchat.errors import ConfigError, StartError
@@ -43,9 +44,9 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
         raise ConfigError("\n".join(errors))
     # Warnings do not fail the check, since a failure could prevent a service from starting.
     for problem in [*warnings, *find_problems()]:
-        click.echo(f"warning: {problem}", err=True)
+        echo(f"warning: {problem}", err=True)
     source = file or find_file() or ("variables" if overridden_keys(os.environ) else "defaults")
-    click.echo(f"OK: {source}: {summarize(cfg)}")
+    echo(f"OK: {source}: {summarize(cfg)}")
 
 
 def _find_missing_driver(cfg: config.Config) -> Iterator[str]:
@@ -81,10 +82,10 @@ def config_show(file: Path | None, json: bool) -> None:
     cfg = load_config(file, sources=sources)
     if cfg.mesh.keys_file is not None and not os.environ.get(config.KEYS_VARIABLE):
         sources["mesh.keys"] = cfg.mesh.keys_file
-    click.echo(config.as_json(cfg) if json else as_yaml_with_sources(cfg, sources), nl=False)
+    echo(config.as_json(cfg) if json else as_yaml_with_sources(cfg, sources), nl=False)
 
 
 @config_commands.command("default")
 def config_default() -> None:
     """Print every key with its default and description."""
-    click.echo(config.default_yaml(), nl=False)
+    echo(config.default_yaml(), nl=False)

@@ -24,6 +24,7 @@ import msgspec
 
 from zmqchat import config
 from zmqchat.cli.environment_file import parse_variables
+from zmqchat.cli.terminal import echo
 from zmqchat.config import image
 from zmqchat.config.environment import FILE_SUFFIX, NODES_VARIABLE, overridden_keys, replaces_file
 from zmqchat.config.secrets import list_secret_files
@@ -77,9 +78,9 @@ def warn_if_ambiguous() -> None:
             return
         if not has_local_file():
             reason = "which the services can change"
-            click.echo(f"note: using {SERVICE_FILE}, not ./{DEFAULT_FILE}, {reason}", err=True)
+            echo(f"note: using {SERVICE_FILE}, not ./{DEFAULT_FILE}, {reason}", err=True)
         elif sys.stderr.isatty():
-            click.echo(f"note: using ./{DEFAULT_FILE}, not {SERVICE_FILE}", err=True)
+            echo(f"note: using ./{DEFAULT_FILE}, not {SERVICE_FILE}", err=True)
 
 
 def check_named_paths(file: Path, cfg: config.Config, variables: Mapping[str, str]) -> None:
@@ -184,7 +185,7 @@ def load_environment(file: Path, warnings: list[str] | None = None) -> None:
     try:
         text = decode(read_limited(file))
     except PermissionError as error:
-        click.echo(f"zmqchat: ignoring {file}: {describe_os_error(error)}", err=True)
+        echo(f"zmqchat: ignoring {file}: {describe_os_error(error)}", err=True)
         return
     except OSError as error:
         raise ConfigError(f"{file}: cannot be read: {describe_os_error(error)}") from error
@@ -199,4 +200,4 @@ def load_environment(file: Path, warnings: list[str] | None = None) -> None:
             os.environ.setdefault(name, value)
     if warnings is None:
         for warning in found:
-            click.echo(f"warning: {warning}", err=True)
+            echo(f"warning: {warning}", err=True)

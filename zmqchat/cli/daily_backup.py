@@ -14,6 +14,7 @@ import click
 
 from zmqchat import backoff
 from zmqchat.cli.common import config_option, load_config, open_database, with_config
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.config.environment import RECOVERY_KEY_VARIABLE
 from zmqchat.errors import ConfigError, StartError
@@ -70,7 +71,7 @@ def list_snapshots(config: Config, offsite: bool) -> None:
     from zmqchat.cli.server.restic.choice import describe_snapshots
 
     with open_repository(config, _require_folder(config), offsite=offsite) as repository:
-        click.echo("\n".join(describe_snapshots(repository)) or "there is no backup yet")
+        echo("\n".join(describe_snapshots(repository)) or "there is no backup yet")
 
 
 @daily_backup.command("extract")
@@ -119,7 +120,7 @@ def _require_folder(config: Config) -> Path:
 def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None) -> None:
     # An exception at an arbitrary point can get lost, or leave a lock held. The next run cleans up.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
-    click.echo(f"backing up into {folder} every day at {HOUR_UTC:02}:00 UTC")
+    echo(f"backing up into {folder} every day at {HOUR_UTC:02}:00 UTC")
     watch = _DatabaseWatch(config, folder)
     retries, is_outdated = 0, False
     while True:
@@ -131,7 +132,7 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
         except Exception as error:  # noqa: BLE001 - an exit would also end a restore in its container
             delay_s = backoff.exponential(retries, FIRST_RETRY_S, LONGEST_RETRY_S)
             cause = error if isinstance(error, StartError | OSError) else traceback.format_exc()
-            click.echo(f"the backup failed, checking again in {delay_s} s: {cause}", err=True)
+            echo(f"the backup failed, checking again in {delay_s} s: {cause}", err=True)
             retries += 1
         else:
             delay_s = CHECK_INTERVAL_S
@@ -161,14 +162,14 @@ class _DatabaseWatch:
             is_outdated = check_database(self._config, self._folder)
         except StartError as error:
             if not self._is_unavailable:
-                click.echo(f"warning: cannot open the database, will retry: {error}", err=True)
+                echo(f"warning: cannot open the database, will retry: {error}", err=True)
             self._is_unavailable = True
             return False
         except Exception:  # noqa: BLE001 - the backups must continue
-            click.echo(f"cannot check the database: {traceback.format_exc()}", err=True)
+            echo(f"cannot check the database: {traceback.format_exc()}", err=True)
             return False
         if self._is_unavailable:
-            click.echo("the database is available again", err=True)
+            echo("the database is available again", err=True)
         self._is_unavailable = False
         return is_outdated
 
@@ -188,7 +189,7 @@ def check_database(config: Config, folder: Path) -> bool:
         current = backup_identity.read(transactions)
         if not current.may_follow(find_database_id(folder)):
             backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
-            click.echo(f"error: {backup_identity.VANISHED.text}", err=True)
+            echo(f"error: {backup_identity.VANISHED.text}", err=True)
             return False
         # The last report may have waited for a restore's commit.
         if current.is_chosen and backup_health.clear(transactions, CauseCode.DATABASE_VANISHED):
@@ -223,7 +224,7 @@ def _back_up(
         DailySnapshot(config, folder, SUFFIX, settings, is_unattended=is_unattended).run()
         return
     if (folder / LOCAL_FOLDER).exists():
-        click.echo(
+        echo(
             f"warning: {RECOVERY_KEY_VARIABLE} is not set, so this backup is not encrypted, and"
             f" those in {folder / LOCAL_FOLDER} never expire; set it, or delete that folder",
             err=True,

@@ -15,6 +15,7 @@ from zmqchat.cli.common import (
 )
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 
 _SPACE_LABELS = {
@@ -42,7 +43,7 @@ def db_migrate(config: Config) -> None:
 
     applied = migrate_database(config)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"
-    click.echo(f"{dialect_from_url(config.database).location}: {result}")
+    echo(f"{dialect_from_url(config.database).location}: {result}")
 
 
 @db_commands.command("compact")
@@ -56,7 +57,7 @@ def db_compact(config: Config) -> None:
     from zmqchat.store.db.dialects import dialect_from_url
 
     dialect = dialect_from_url(config.database)
-    click.echo(f"{dialect.location}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
+    echo(f"{dialect.location}: reclaimed {dialect.compact() / 1e6:,.1f} MB")
 
 
 @db_commands.command("dismiss-loss")
@@ -70,7 +71,7 @@ def db_dismiss_loss(config: Config) -> None:
 
     with open_database(config) as transactions, transactions.write() as now_ms:
         was_reported = epochs.dismiss_loss(transactions.database, now_ms)
-    click.echo("dismissed the warning" if was_reported else "no loss is being reported")
+    echo("dismissed the warning" if was_reported else "no loss is being reported")
 
 
 @db_commands.command("deduplicate")
@@ -89,7 +90,7 @@ def db_deduplicate(config: Config) -> None:
     with open_database(config) as transactions, Progress() as progress:
         files = FileReader.blocking(transactions.reader, make_command_fetch(config))
         count = asyncio.run(repack_all(transactions, files, progress))
-    click.echo(f"checked {format_count(count, 'e-mail original')}; zmqchat db status shows sizes")
+    echo(f"checked {format_count(count, 'e-mail original')}; zmqchat db status shows sizes")
 
 
 @db_commands.command("status")
@@ -113,12 +114,12 @@ def db_status(config: Config, json: bool) -> int:
         state = overview.schema.value
         if overview.schema is SchemaState.PENDING:
             state = "missing or outdated; run zmqchat db migrate"
-        click.echo(f"{overview.database}: schema {state}{rows}")
+        echo(f"{overview.database}: schema {state}{rows}")
         for name, label in _SPACE_LABELS.items():
             if (size := getattr(space, name, None)) is not None:
-                click.echo(f"{size / 1e6:12,.1f} MB  {label}")
+                echo(f"{size / 1e6:12,.1f} MB  {label}")
         for warning in overview.warnings:
-            click.echo(f"warning: {warning}")
+            echo(f"warning: {warning}")
         if overview.full_disk:
-            click.echo(f"error: {overview.full_disk}")
+            echo(f"error: {overview.full_disk}")
     return SUCCESS if overview.is_current and not overview.full_disk else ERROR

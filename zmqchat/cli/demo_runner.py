@@ -14,9 +14,8 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.demo_cluster import Demo, running_demo
+from zmqchat.cli.terminal import echo
 from zmqchat.demo import customers
 from zmqchat.demo.failover.control import ActionRefusedError, Failover
 from zmqchat.demo.failover.routes import PATH
@@ -155,4 +154,4 @@ def _read_line() -> bytes:
 
 def _print(text: str) -> None:
     with contextlib.suppress(OSError):  # the terminal or the pipe was closed
-        click.echo(text)
+        echo(text)

@@ -22,6 +22,7 @@ from zmqchat.cli.common import (
 )
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import ConfigError, StartError
 
@@ -85,17 +86,17 @@ def files_status(config: Config, wait: bool, json: bool) -> int:
 
 
 def _print_inventory(found: FileInventory) -> None:
-    click.echo(f"files.store: {found.store or 'not set'}")
+    echo(f"files.store: {found.store or 'not set'}")
     for amount, noun, place in (
         (found.in_database, "file", "in the database"),
         (found.in_bucket, "file", "in the bucket"),
         (found.unused, "unused object", "in the bucket"),
     ):
-        click.echo(f"{_format_size(amount.bytes):>15}  {format_count(amount.count, noun)} {place}")
+        echo(f"{_format_size(amount.bytes):>15}  {format_count(amount.count, noun)} {place}")
     if found.store:
-        click.echo(_describe_progress(found))
+        echo(_describe_progress(found))
     for problem in found.problems:
-        click.echo(f"problem: {problem}")
+        echo(f"problem: {problem}")
 
 
 def _describe_progress(found: FileInventory) -> str:
@@ -127,20 +128,20 @@ def files_check(config: Config) -> int:
     """
     bucket = _require_bucket(config)
     _probe(bucket)
-    click.echo(f"{bucket.address}: can be written and read")
+    echo(f"{bucket.address}: can be written and read")
     with open_database(config) as transactions:
         moved, lost = _find_lost(transactions, bucket)
     if not lost:
-        click.echo(f"checked {format_count(len(moved), 'moved file')}: no object is missing")
+        echo(f"checked {format_count(len(moved), 'moved file')}: no object is missing")
         if moved:
             sample = format_count(_read_sample(bucket, moved), "object")
-            click.echo(f"read the beginning of {sample}; other contents were not checked")
+            echo(f"read the beginning of {sample}; other contents were not checked")
         return SUCCESS
-    click.echo(f"problem: {_describe_lost(moved, lost)}")
+    echo(f"problem: {_describe_lost(moved, lost)}")
     for name in lost[:MAX_LISTED]:
-        click.echo(f"  object {name}")
+        echo(f"  object {name}")
     if len(lost) > MAX_LISTED:
-        click.echo(f"  and {len(lost) - MAX_LISTED:,} more")
+        echo(f"  and {len(lost) - MAX_LISTED:,} more")
     return ERROR
 
 
@@ -171,7 +172,7 @@ def files_move(config: Config, to: str) -> None:
         set_direction(transactions, direction)
         audit_log.record(transactions, AuditEntry("files_move", OPERATOR, detail=f"to the {to}"))
         _print_inventory(take_inventory(transactions, config.files))
-    click.echo("the direction is set; follow the move with: zmqchat files status --wait")
+    echo("the direction is set; follow the move with: zmqchat files status --wait")
 
 
 def _probe(bucket: Bucket) -> None:
@@ -213,7 +214,7 @@ def _require_objects(transactions: Transactions, bucket: Bucket) -> None:
     if lost and len(lost) == len(moved):
         raise StartError(f"nothing was changed: {_describe_lost(moved, lost)}")
     if lost:
-        click.echo(f"warning: {_describe_lost(moved, lost)}", err=True)
+        echo(f"warning: {_describe_lost(moved, lost)}", err=True)
 
 
 def _require_room(config: Config, transactions: Transactions) -> None:
@@ -226,7 +227,7 @@ def _require_room(config: Config, transactions: Transactions) -> None:
     free = dialect_from_url(config.database).free_bytes(transactions.database)
     if free is None:
         text = f"check that every database server has room for {_format_size(needed)}"
-        click.echo(f"warning: {text}", err=True)
+        echo(f"warning: {text}", err=True)
     elif (missing := needed + config.limits.free_disk_bytes - free) > 0:
         raise StartError(
             f"nothing was changed: the files need {_format_size(needed)} in the database, and must"
@@ -260,16 +261,16 @@ def files_prune(config: Config, days: int, dry_run: bool, yes: bool) -> int:
     bucket = _require_bucket(config, is_patient=True)
     with open_database(config) as transactions:
         plan = pruning.make_plan(transactions, bucket, days)
-        click.echo(f"files.store: {bucket.address}")
+        echo(f"files.store: {bucket.address}")
         for amount, verb, age in (
             (plan.old, "delete", "at least"),
             (plan.newer, "keep", "less than"),
         ):
             objects = f"{format_count(amount.count, 'object')} ({_format_size(amount.bytes)})"
-            click.echo(f"to {verb}: {objects}, unused for {age} {format_count(days, 'day')}")
+            echo(f"to {verb}: {objects}, unused for {age} {format_count(days, 'day')}")
         if not plan.old.count:
             return SUCCESS
-        click.echo("\n".join(_describe_consequences(config, plan.used_until_ms / 1000)))
+        echo("\n".join(_describe_consequences(config, plan.used_until_ms / 1000)))
         if dry_run:
             return SUCCESS
         if not confirm_action("Permanently delete these objects?", yes=yes):
@@ -288,7 +289,7 @@ def _report_deletions(sizes: Iterator[int], planned: int) -> None:
                 progress(f"deleted {count:,} of {planned:,}")
     finally:
         objects = format_count(planned, "object")
-        click.echo(f"deleted {count:,} of {objects} ({_format_size(total)})")
+        echo(f"deleted {count:,} of {objects} ({_format_size(total)})")
 
 
 def _describe_consequences(config: Config, used_until_s: float) -> Iterator[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import click
 
 from zmqchat.cli.suggestions import SuggestingGroup
+from zmqchat.cli.terminal import echo
 
 SECTIONS = {
     "Run": ("up", "node", "forwarder", "demo", "server"),
@@ -45,4 +46,4 @@ def help_command(names: tuple[str, ...]) -> None:
         if isinstance(context.command, click.Group):
             _, command, _ = context.command.resolve_command(context, [name])
             context = click.Context(command or context.command, context, name)
-    click.echo(context.get_help())
+    echo(context.get_help())

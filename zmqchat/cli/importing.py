@@ -23,6 +23,7 @@ from zmqchat.cli.common import (
     write_json,
 )
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.database_url import is_server_url
 from zmqchat.config.environment import read_secret_variable
@@ -218,7 +219,7 @@ def _choose_database(config: Config, *, dry_run: bool) -> Iterator[str]:
     """Yield the database's URL. A dry run uses a temporary file instead of a missing one."""
     path = sqlite_path(config.database)
     if dry_run and path and not Path(path).exists():
-        click.echo(f"note: the import would create the new database {path}", err=True)
+        echo(f"note: the import would create the new database {path}", err=True)
         with tempfile.TemporaryDirectory(prefix="zmqchat-") as folder:
             yield f"sqlite:///{folder}/dry-run.db"
     else:
@@ -259,12 +260,12 @@ def _print_result(run: ImportRun, *, as_json: bool) -> int:
     if as_json:
         write_json({"state": run.state, "error": run.error, **msgspec.to_builtins(run.report)})
     elif is_done:
-        click.echo("\n".join(describe_report(run.report)))
+        echo("\n".join(describe_report(run.report)))
         if is_dry:
-            click.echo("This was a dry run. To import, repeat the command without --dry-run.")
+            echo("This was a dry run. To import, repeat the command without --dry-run.")
     if is_done:
         return SUCCESS
-    click.echo(f"zmqchat: {run.error or 'the import was stopped'}", err=True)
+    echo(f"zmqchat: {run.error or 'the import was stopped'}", err=True)
     if run.report.added.messages and not is_dry:
-        click.echo("zmqchat: the imported data remains; repeat the command to continue", err=True)
+        echo("zmqchat: the imported data remains; repeat the command to continue", err=True)
     return ERROR if run.state is RunState.FAILED else INTERRUPTED

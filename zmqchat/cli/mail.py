@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import IO, TYPE_CHECKING
 
 import click
-import msgspec
 
-from zmqchat.cli.common import ERROR, SUCCESS
+from zmqchat.cli.common import ERROR, SUCCESS, write_json
+from zmqchat.cli.terminal import echo
 from zmqchat.protocol.client_events import iso_time
 
 if TYPE_CHECKING:
     from zmqchat.features.email.reading.mail import Mail, MailAddress
-
-# A mail must not control the terminal, or the direction of the text around it.
-_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
 @click.group("mail")
@@ -39,11 +35,10 @@ def inspect(file: IO[bytes], json: bool) -> int:
 
     mail = asyncio.run(_parse(file.read(MAX_MAIL_BYTES + 1)))
     if json:
-        text = msgspec.json.encode(_to_json(mail)).decode()
-        click.echo(_CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", text).encode())
+        write_json(_to_json(mail))
     else:
         for line in _describe(mail):
-            click.echo(_CONTROL.sub("", line))
+            echo(line)
     return SUCCESS if mail.problem is None else ERROR
 
 

@@ -45,6 +45,7 @@ from zmqchat.cli.processes import forwarder, node, up
 from zmqchat.cli.replies import replies_commands
 from zmqchat.cli.server.commands import server_commands
 from zmqchat.cli.settings import settings_commands
+from zmqchat.cli.terminal import echo
 from zmqchat.cli.token import token_commands
 from zmqchat.cli.user import user_commands
 from zmqchat.config.sections.data import Masking
@@ -66,7 +67,7 @@ def main(args: Sequence[str] | None = None) -> NoReturn:
         result = commands.main(args, prog_name="zmqchat", standalone_mode=False)
         code = result if isinstance(result, int) else SUCCESS
     except click.exceptions.NoArgsIsHelpError as error:
-        click.echo(error.format_message(), err=True)
+        echo(error.format_message(), err=True)
         code = USAGE
     except click.UsageError as error:
         path = error.ctx.command_path if error.ctx else "zmqchat"
@@ -97,7 +98,7 @@ def main(args: Sequence[str] | None = None) -> NoReturn:
 
 def _print_error(text: str, code: int) -> int:
     for line in text.splitlines():
-        click.echo(f"zmqchat: {line}", err=True)
+        echo(f"zmqchat: {line}", err=True)
     return code
 
 
@@ -153,7 +154,7 @@ def init() -> None:
     except OSError as error:
         raise click.ClickException(f"{DEFAULT_FILE}: {describe_os_error(error)}") from error
     match_directory_owner(DEFAULT_FILE)
-    click.echo(f"wrote {DEFAULT_FILE}; start the chat with: zmqchat up")
+    echo(f"wrote {DEFAULT_FILE}; start the chat with: zmqchat up")
 
 
 # -- announcements ------------------------------------------------------------------------------
@@ -172,7 +173,7 @@ def announce(cfg: config.Config, text: str, to: str) -> None:
     with open_database(cfg) as transactions:
         transactions.masking = Masking(card_numbers=False)  # an operator's text is stored as typed
         announcements.add(transactions, text, Recipients(to))
-    click.echo(f"stored the announcement; running nodes show it to connected users ({to})")
+    echo(f"stored the announcement; running nodes show it to connected users ({to})")
 
 
 # -- mesh keys ----------------------------------------------------------------------------------
@@ -192,9 +193,9 @@ def keygen(file: Path | None) -> None:
     """
     key = config.new_key()
     if file is None:
-        click.echo(key)
+        echo(key)
     else:
         with rights_for(file):
             config.append_key(file, key)
         match_directory_owner(file)
-        click.echo(f"added a key to {file}; its fingerprint is {config.fingerprint(key)}")
+        echo(f"added a key to {file}; its fingerprint is {config.fingerprint(key)}")

@@ -8,6 +8,7 @@ import click
 
 from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo
 
 
 @click.group("model")
@@ -48,6 +49,6 @@ def download(file: Path | None, source: Path | None, folder: Path | None) -> Non
             folder, lambda done: progress(f"downloaded {done:.0%}"), source=source, proxy=proxy
         )
     if is_new:
-        click.echo(f"installed {model_file(folder)}; nodes load it if suggestions are enabled")
+        echo(f"installed {model_file(folder)}; nodes load it if suggestions are enabled")
     else:
-        click.echo(f"{model_file(folder)} is already installed")
+        echo(f"{model_file(folder)} is already installed")

@@ -24,6 +24,7 @@ from zmqchat.cli.common import (
 )
 from zmqchat.cli.counts import format_count, format_counts
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.terminal import echo, escape_controls
 from zmqchat.config import Config
 from zmqchat.errors import ConfigError
 
@@ -153,7 +154,7 @@ def _export_all(config: Config, output: Path | None) -> None:
         datasets = ("accounts", "conversations", "messages", "files")
         summary = ", ".join(format_count(counts[name], name) for name in datasets)
         size = format_count(output.stat().st_size, "byte")
-        click.echo(f"wrote {output} ({size}): {summary}", err=True)
+        echo(f"wrote {output} ({size}): {summary}", err=True)
 
 
 def _export_user(
@@ -205,7 +206,7 @@ def _choose_conversations(
     database, names = transactions.database, [name] if name else []
     if name and (count := len(contacts.list_all(database, name)) - 1):
         threads = format_count(count, "other conversation")
-        click.echo(f"included: {threads} with the same e-mail address", err=True)
+        echo(f"included: {threads} with the same e-mail address", err=True)
     if name and links.find_missing(database, name):
         links.add_missing(transactions, name)
     others = overview.read(database, name).linked if name else []
@@ -216,15 +217,15 @@ def _choose_conversations(
     for other in unproven:
         facts = ", ".join(filter(None, (other.display_name, other.address)))
         line = f"linked: {other.conversation} ({facts}): not proven to be the same person"
-        click.echo(one_line(line), err=True)
+        echo(one_line(line), err=True)
     if name and linked:
         names += graph.sort_outwards(database, name, [one.conversation for one in others])
         found = ownership.find(database, names, address)
     elif unproven:
-        click.echo("these linked conversations are included only with --linked", err=True)
+        echo("these linked conversations are included only with --linked", err=True)
     for one in (*names[1:], *found.proven):
         proof = "owns the address" if one in found.proven else "linked"
-        click.echo(f"included: {one}: {proof}", err=True)
+        echo(f"included: {one}: {proof}", err=True)
     _report_unproven(transactions, found.unproven, found.tagged)
     return names + found.proven
 
@@ -254,7 +255,7 @@ def _open_output(output: Path | None) -> Iterator[IO[bytes]]:
 
 def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
     for record in records:
-        target.write(msgspec.json.encode(record) + b"\n")
+        target.write(escape_controls(msgspec.json.encode(record).decode()).encode() + b"\n")
     target.flush()
 
 
@@ -291,7 +292,7 @@ def erase(
         if name and name not in names:
             _report_name_problem(transactions, config, name)
         if not (names or yes or address in ownership.scan_addresses(transactions.database)):
-            click.echo("nothing to erase")  # and so nothing to confirm
+            echo("nothing to erase")  # and so nothing to confirm
             return SUCCESS
         persons = [privacy.identify(transactions, one) for one in names]
         if not verify:
@@ -300,7 +301,7 @@ def erase(
             _erase_all(transactions, config, names, address)
         exit_code = max((_report_remaining(transactions, one) for one in persons), default=SUCCESS)
         if address and ownership.find(transactions.database, [], address).proven:
-            click.echo(f"{address} has a new conversation; run the command again")
+            echo(f"{address} has a new conversation; run the command again")
             exit_code = ERROR
         _report_server_logs(transactions)
     return exit_code
@@ -312,23 +313,23 @@ def _erase_all(transactions: Transactions, config: Config, names: list[str], add
 
     for name in reversed(names):  # after an interruption, the rest is still found
         rows = privacy.erase(transactions, DATA, name, desk=config.support.account)
-        click.echo(f"erased {name}: {format_counts(rows)}")
+        echo(f"erased {name}: {format_counts(rows)}")
     if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
-        click.echo(f"erased {address}: {format_counts(rows)}")
+        echo(f"erased {address}: {format_counts(rows)}")
         if not names:  # otherwise each name's report counts them
             person = privacy.identify_address(transactions, address)
             _report_mentions(_without_zeros(privacy.count_mentions(transactions, person)))
     elif not names:
-        click.echo("nothing to erase")
+        echo("nothing to erase")
 
 
 def _report_server_logs(transactions: Transactions) -> None:
     from zmqchat.features.privacy import server_logs
 
     if logs := server_logs.list_enabled(transactions.database):
-        click.echo("this covers the tables; the database server may keep copies in:", err=True)
+        echo("this covers the tables; the database server may keep copies in:", err=True)
         for description in logs:
-            click.echo(f"  {description}", err=True)
+            echo(f"  {description}", err=True)
 
 
 def _report_name_problem(transactions: Transactions, config: Config, name: str) -> None:
@@ -339,7 +340,7 @@ def _report_name_problem(transactions: Transactions, config: Config, name: str) 
         config = read_settings(transactions, config).config
     sites = None if config.auth.mode == "open" else {site.name for site in config.auth.sites}
     if problem := ownership.find_name_problem(transactions.database, name, sites):
-        click.echo(f"warning: --user: {problem}", err=True)
+        echo(f"warning: --user: {problem}", err=True)
 
 
 def _report_unproven(transactions: Transactions, names: list[str], tagged: list[str]) -> None:
@@ -350,12 +351,12 @@ def _report_unproven(transactions: Transactions, names: list[str], tagged: list[
     for name in names:
         tag = f" ({headings[name].contact or 'several writers'})" if name in headings else ""
         line = f"not included: {name}: not proven to be the same person{tag}"
-        click.echo(one_line(line), err=True)
+        echo(one_line(line), err=True)
     if tagged:
         warning = "addresses with a +tag may be other people, such as the buyers of a marketplace"
-        click.echo(warning, err=True)
+        echo(warning, err=True)
     if names:
-        click.echo("check those conversations, and name the person's with --user NAME", err=True)
+        echo("check those conversations, and name the person's with --user NAME", err=True)
 
 
 def _report_remaining(transactions: Transactions, person: Person) -> int:
@@ -367,21 +368,21 @@ def _report_remaining(transactions: Transactions, person: Person) -> int:
     orphans = _without_zeros(privacy.count_orphans(transactions, DATA))
     mentions = {} if remaining else _without_zeros(privacy.count_mentions(transactions, person))
     for table, count in remaining.items():
-        click.echo(f"table {table}: {name} still appears in {format_count(count, 'row')}")
+        echo(f"table {table}: {name} still appears in {format_count(count, 'row')}")
     for table, count in orphans.items():
-        click.echo(f"table {table}: {format_count(count, 'orphaned row')}")
+        echo(f"table {table}: {format_count(count, 'orphaned row')}")
     _report_mentions(mentions)
     if mentions:
-        click.echo(f"these rows were not changed; no other data remains for {name}")
+        echo(f"these rows were not changed; no other data remains for {name}")
     elif not remaining:
-        click.echo(f"no data remains for {name}")
+        echo(f"no data remains for {name}")
     return ERROR if remaining or orphans else SUCCESS
 
 
 def _report_mentions(mentions: dict[str, int]) -> None:
     for table, count in mentions.items():
         found = format_count(count, "row")
-        click.echo(f"table {table}: the name, address or number appears in {found} of others")
+        echo(f"table {table}: the name, address or number appears in {found} of others")
 
 
 def _without_zeros(counts: dict[str, int]) -> dict[str, int]:
@@ -426,9 +427,9 @@ def purge(config: Config, days: int, files_only: bool, dry_run: bool, yes: bool)
                 report=progress,
             )
         unused_bytes = dialect_from_url(config.database).unused_bytes(transactions.database)
-    click.echo(f"{'would delete' if dry_run else 'deleted'} {format_counts(rows)}")
+    echo(f"{'would delete' if dry_run else 'deleted'} {format_counts(rows)}")
     if unused_bytes > COMPACT_HINT_BYTES:
-        click.echo(
+        echo(
             f"{unused_bytes / 1e6:,.0f} MB of the database file are unused;"
             " run zmqchat db compact to reclaim the space"
         )

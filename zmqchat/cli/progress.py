@@ -6,7 +6,7 @@ import sys
 import time
 from typing import Self
 
-import click
+from zmqchat.cli.terminal import echo
 
 TERMINAL_INTERVAL_S = 0.5
 LOG_INTERVAL_S = 30.0
@@ -33,10 +33,10 @@ class Progress:
             return
         self._next_at = time.monotonic() + self._interval_s
         if self._is_terminal:
-            click.echo(f"{_CLEAR}{text}", err=True, nl=False)
+            echo(text, label=_CLEAR, err=True, nl=False)
         else:
-            click.echo(text, err=True)
+            echo(text, err=True)
 
     def __exit__(self, *_: object) -> None:
         if self._is_terminal:
-            click.echo(_CLEAR, err=True, nl=False)
+            echo(label=_CLEAR, err=True, nl=False)

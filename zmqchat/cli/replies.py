@@ -9,6 +9,7 @@ import click
 
 from zmqchat.cli.common import SUCCESS, USAGE, open_database, with_config
 from zmqchat.cli.counts import format_count
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.config.text_file import read_limited
 from zmqchat.errors import ConfigError, Refused
@@ -65,14 +66,14 @@ def import_replies(
 
 def _print_report(source: Path, report: CsvReport, *, dry_run: bool) -> None:
     for warning in report.warnings:
-        click.echo(f"warning: {warning}", err=True)
+        echo(f"warning: {warning}", err=True)
     for problem in report.problems:
-        click.echo(f"{source}: line {problem.line}: {problem.message}", err=True)
+        echo(f"{source}: line {problem.line}: {problem.message}", err=True)
     if report.problems:
-        click.echo("Nothing was imported.", err=True)
+        echo("Nothing was imported.", err=True)
         return
     total = format_count(len(report.added) + len(report.changed), "reply")
-    click.echo(
+    echo(
         f"{'Would import' if dry_run else 'Imported'} {total} ({report.articles} public):"
         f" {len(report.added)} new, {len(report.changed)} changed."
         f" {len(report.unchanged)} unchanged."

@@ -10,6 +10,7 @@ import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
 from zmqchat.cli.counts import format_counts
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config, Retention
 from zmqchat.config.scalars import read_document
 from zmqchat.errors import ConfigError, Refused
@@ -36,8 +37,8 @@ def export_settings(config: Config) -> None:
         with transactions.database.connection_context():
             library = replies.to_document(transactions.database)
     for problem in settings.problems:
-        click.echo(f"warning: {problem}", err=True)
-    click.echo(transfer.to_yaml(settings, library), nl=False)
+        echo(f"warning: {problem}", err=True)
+    echo(transfer.to_yaml(settings, library), nl=False)
 
 
 @settings_commands.command("import")
@@ -55,7 +56,7 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
     _require_accounts_mode(config)
     document, warnings = read_document(source, is_import=True, max_bytes=replies.MAX_SETTINGS_BYTES)
     for warning in warnings:
-        click.echo(f"warning: {warning}", err=True)
+        echo(f"warning: {warning}", err=True)
     with open_database(config, may_create=True) as transactions:
         editor = editing.Editor(merging.read_sources(transactions, config))
         current = merging.read_settings(transactions, config)
@@ -72,8 +73,8 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
         except Refused as error:
             raise ConfigError(f"{source}: {error.detail}") from None
     for note in skipped:
-        click.echo(f"skipped {note}", err=True)
-    click.echo(f"Imported {source}. Secrets and logos are not imported; add them under Settings.")
+        echo(f"skipped {note}", err=True)
+    echo(f"Imported {source}. Secrets and logos are not imported; add them under Settings.")
     return SUCCESS
 
 
@@ -91,7 +92,7 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
     }
     if not any(counts.values()):
         return True
-    click.echo(f"The new retention periods will delete {format_counts(counts)}.")
+    echo(f"The new retention periods will delete {format_counts(counts)}.")
     return confirm_action("Import, and permanently delete the expired data?", yes=yes)
 
 

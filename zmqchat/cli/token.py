@@ -11,6 +11,7 @@ from zmqchat import config
 from zmqchat.cli import common
 from zmqchat.cli.common import open_database, parse_account_name, with_config
 from zmqchat.cli.diagnosis.nodes import get_cluster_secret
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.scopes import MAX_TOKEN_DAYS, PERSONAL_TOKEN_DAYS, Scope
@@ -88,13 +89,13 @@ def _add_scoped(cfg: config.Config, new: NewApiToken) -> None:
         token = api_tokens.create(transactions, new)
         others = [one for one in _read_all(transactions) if one.user == token.user and one != token]
         now_ms = transactions.now_ms()
-    click.echo(tokens.make(Purpose.SCOPED, api_tokens.make_claims(token)))
-    click.echo(f"This token is shown only once: {_describe(token)}", err=True)
+    echo(tokens.make(Purpose.SCOPED, api_tokens.make_claims(token)))
+    echo(f"This token is shown only once: {_describe(token)}", err=True)
     if Scope.ADMIN in new.scopes:
-        click.echo("With the scope admin, it can obtain access to everything.", err=True)
+        echo("With the scope admin, it can obtain access to everything.", err=True)
     for other in others:
         if other.expires_at is None or other.expires_at > now_ms:
-            click.echo(f"Still valid: {_describe(other)}", err=True)
+            echo(f"Still valid: {_describe(other)}", err=True)
 
 
 def _replace(cfg: config.Config, name: str, display_name: str | None, *, reports: bool) -> None:
@@ -115,11 +116,11 @@ def _replace(cfg: config.Config, name: str, display_name: str | None, *, reports
             claims = UserToken(
                 bot.name, bot.role, bot.display_name, now_s, expiry_s, bot.password_version
             )
-    click.echo(tokens.make(Purpose.REPORT if reports else Purpose.BEARER, claims))
+    echo(tokens.make(Purpose.REPORT if reports else Purpose.BEARER, claims))
     access = "the statistics of all teams" if reports else "every conversation"
-    click.echo(f"This token is shown only once. It gives access to {access}.", err=True)
+    echo(f"This token is shown only once. It gives access to {access}.", err=True)
     for token in ended:
-        click.echo(f"Revoked: {_describe(token)}", err=True)
+        echo(f"Revoked: {_describe(token)}", err=True)
 
 
 @token_commands.command("revoke")
@@ -141,10 +142,10 @@ def token_revoke(cfg: config.Config, name: str, token_id: str | None) -> None:
             api_tokens.revoke(transactions, tokens[0])
         else:
             raise click.BadParameter(f"{name!r} has no token with this id", param_hint="--id")
-    click.echo(f"revoked the token for {name}")
+    echo(f"revoked the token for {name}")
     if len(tokens) > 1:
         for token in tokens:
-            click.echo(f"Revoked: {_describe(token)}", err=True)
+            echo(f"Revoked: {_describe(token)}", err=True)
 
 
 def _revoke_all(transactions: Transactions, name: str, tokens: list[ApiToken]) -> None:

@@ -24,6 +24,7 @@ import click
 
 from zmqchat.cli.config_file import DEFAULT_PORT, find_file
 from zmqchat.cli.supervisor import Child, Program, Timeouts, describe_exit
+from zmqchat.cli.terminal import echo
 from zmqchat.config import NODE_VARIABLE, Config
 from zmqchat.config.joining import host_node_name
 from zmqchat.errors import ZmqchatError
@@ -265,14 +266,15 @@ class _ClusterRunner:
     def _write_line(self, name: str, line: str) -> None:
         if self._is_brief and line.endswith(" joined the cluster"):
             return
+        label = ""
         if not self._as_json:
             width = max(map(len, self._colours), default=0)
             label = click.style(f"{name:{width}} |", fg=self._colours.get(name), bold=name == "up")
-            line = f"{label} {line}"
+            line = f" {line}"
         elif not line.startswith("{"):  # children log JSON lines
             line = format_json_line(name, line, logger=__name__)
         try:
-            click.echo(line)
+            echo(line, label=label)
         except OSError as error:
             if error.errno not in (errno.EPIPE, errno.EIO):
                 return  # on other errors, such as a full disk, drop the line

@@ -10,6 +10,7 @@ import click
 
 from zmqchat.cli import common
 from zmqchat.cli.common import open_database, parse_account_name, prompt_new_password, with_config
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config, image, text_file
 from zmqchat.protocol.client_events import Role
 
@@ -72,7 +73,7 @@ def user_add(
             password=password,
             auditor=is_auditor,
         )
-    click.echo(f"added {name}, role {role or default_role}")
+    echo(f"added {name}, role {role or default_role}")
 
 
 @user_commands.command("passwd")
@@ -92,11 +93,11 @@ def user_passwd(config: Config, name: str, password_stdin: bool) -> None:
         email = accounts.get(transactions.database, name).email
         had_factors = bool(factors.list_for_user(transactions.database, name))
         account = accounts.set_password(transactions, name, password)
-    click.echo(f"changed the password for {name}")
+    echo(f"changed the password for {name}")
     if had_factors:
-        click.echo("removed the second factors; add them again in the profile")
+        echo("removed the second factors; add them again in the profile")
     if email != account.email:
-        click.echo(f"removed the address {email}; sign in as {name}, and enter one in the profile")
+        echo(f"removed the address {email}; sign in as {name}, and enter one in the profile")
 
 
 @user_commands.command("reset-factors")
@@ -108,7 +109,7 @@ def user_reset_factors(config: Config, name: str) -> None:
 
     with open_database(config) as transactions:
         factors.reset(transactions, name)
-    click.echo(f"removed {name}'s second factors")
+    echo(f"removed {name}'s second factors")
 
 
 @user_commands.command("disable")
@@ -122,7 +123,7 @@ def user_disable(config: Config, name: str) -> None:
     with open_database(config) as transactions:
         accounts.disable_user(transactions, name)
         blocking.share(transactions, name)
-    click.echo(f"disabled {name}")
+    echo(f"disabled {name}")
 
 
 @user_commands.command("enable")
@@ -136,7 +137,7 @@ def user_enable(config: Config, name: str) -> None:
     with open_database(config) as transactions:
         accounts.enable_user(transactions, name)
         blocking.share(transactions, name)
-    click.echo(f"enabled {name}")
+    echo(f"enabled {name}")
 
 
 @user_commands.command("list")
@@ -203,12 +204,10 @@ def user_link(config: Config, name: str) -> None:
         link = accounts.create_link(transactions, name)
         running = {node.url for node in nodes.list_registered(transactions.database) if node.http}
     for url in (_node_urls(config) if config.nodes else sorted(running)) or [config.url or ""]:
-        click.echo(f"{url}{LINK_PATH}{link}")
+        echo(f"{url}{LINK_PATH}{link}")
     if image.lacks_url(config):
-        click.echo(GUESSED_URL_NOTE, err=True)
-    click.echo(
-        f"The link can be used once and expires in {accounts.LINK_MINUTES} minutes.", err=True
-    )
+        echo(GUESSED_URL_NOTE, err=True)
+    echo(f"The link can be used once and expires in {accounts.LINK_MINUTES} minutes.", err=True)
 
 
 def _node_urls(config: Config) -> list[str]:

@@ -7,10 +7,9 @@ import secrets
 from collections.abc import Iterator
 from typing import Any
 
-import yaml
-
 from zmqchat.config import Retention
 from zmqchat.config.cards import GROUP_CHAT_LABEL, NO_ITEM_ID, CardId, Values
+from zmqchat.config.printing import dump_yaml
 from zmqchat.config.sections import group_chats
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
@@ -42,9 +41,9 @@ def to_yaml(settings: MergedSettings, appended: dict[str, Any] | None = None) ->
             document.setdefault(key, []).append({card.section.id_key: item_id} | values)
         elif values:
             document.setdefault(section, {}).update(values)
-    text = yaml.safe_dump(document, allow_unicode=True) if document or not appended else ""
+    text = dump_yaml(document, sort_keys=True) if document or not appended else ""
     if appended:
-        text += yaml.safe_dump(appended, allow_unicode=True, sort_keys=False)
+        text += dump_yaml(appended)
     return _HEADER + text
 
 

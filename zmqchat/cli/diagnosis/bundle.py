@@ -22,6 +22,7 @@ from zmqchat.cli.diagnosis.checks import read_merged_settings
 from zmqchat.cli.diagnosis.doctor import run_checks
 from zmqchat.cli.diagnosis.nodes import query_nodes
 from zmqchat.cli.diagnosis.ops import fetch_status
+from zmqchat.cli.terminal import echo
 from zmqchat.config.environment import FILE_SUFFIX, SECRET_VARIABLES
 from zmqchat.config.formats import HTTP_URL
 from zmqchat.config.secrets import list_secret_files
@@ -91,7 +92,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
         raise click.ClickException(
             f"{target}: cannot be written: {describe_os_error(error)}"
         ) from error
-    click.echo(f"wrote {target} ({', '.join(contents)})")
+    echo(f"wrote {target} ({', '.join(contents)})")
 
 
 def _add_redacted(

@@ -10,11 +10,11 @@ import time
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
-import click
 from msgspec.structs import replace
 
 from zmqchat import config
 from zmqchat.cli.common import open_database
+from zmqchat.cli.terminal import echo
 from zmqchat.config.internal_url import find_internal_url
 from zmqchat.config.joining import describe_host
 from zmqchat.errors import ConfigError, StartError
@@ -51,7 +51,7 @@ def query_nodes(
     live_nodes, auth_header, problem = find_targets(cfg)
     if problem:
         text = f"{problem}{missing_secret_hint()}; falling back to the configured nodes"
-        click.echo(text, err=True)
+        echo(text, err=True)
     live_names = [node.name for node in live_nodes]
     for name in names:
         if name not in live_names:
@@ -62,7 +62,7 @@ def query_nodes(
     if problem and not live_nodes:
         raise StartError("no node was found")
     if not live_nodes:
-        click.echo("no node is running", err=True)
+        echo("no node is running", err=True)
     selected = [node for node in live_nodes if not names or node.name in names]
     responses = asyncio.run(
         request_all(selected, path, auth_header, body, timeout_s=timeout_s, tls=cfg.tls)

@@ -29,6 +29,7 @@ from zmqchat.cli.diagnosis.nodes import (
     query_nodes,
 )
 from zmqchat.cli.diagnosis.service_checks import read_health
+from zmqchat.cli.terminal import echo
 from zmqchat.config.changes import describe_changes
 from zmqchat.config.joining import host_node_name
 from zmqchat.errors import StartError
@@ -124,13 +125,13 @@ def _print_status(cluster: ClusterStatus) -> None:
 
     for problem in cluster.problems:
         if not problem.cause:
-            click.secho(f"! {problem.text}", fg="red", bold=True)
+            echo(f"! {problem.text}", colour="red")
             if effects := [one.text for one in cluster.problems if one.cause == problem.text]:
-                click.echo(f"  {summarize_effects(effects)}")
+                echo(f"  {summarize_effects(effects)}")
     if not cluster.problems:
-        click.secho(f"{cluster.cluster}: no problems", fg="green")
+        echo(f"{cluster.cluster}: no problems", colour="green")
     for note in _list_notes(cluster):
-        click.echo(f"note: {note}")
+        echo(f"note: {note}")
     unresponsive = {
         problem.subject
         for problem in cluster.problems
@@ -160,7 +161,7 @@ def _print_status(cluster: ClusterStatus) -> None:
         if report.status
         for name in report.status.forwarders
     }
-    click.echo(f"database: {cluster.database}")
+    echo(f"database: {cluster.database}")
     if forwarders:
         print_table(
             ("forwarder", "connected to"),
@@ -239,7 +240,7 @@ def conns(cfg: config.Config, user: str | None, json: bool) -> int:
     sessions: list[OpenSession] = []
     for response in responses:
         if response.problem:
-            click.echo(f"{response.node.name}: {response.problem}", err=True)
+            echo(f"{response.node.name}: {response.problem}", err=True)
         else:
             sessions += msgspec.convert(response.data, list[OpenSession])
     sessions = [session for session in sessions if user in (None, session.user)]
@@ -264,11 +265,11 @@ def kick(cfg: config.Config, user: str) -> int:
 
     responses = query_nodes(cfg, SESSIONS_PATH, Kick(user))
     result = merge_kick_results(responses)
-    click.echo(f"closed {format_count(result.sessions, 'session')} for {user}")
+    echo(f"closed {format_count(result.sessions, 'session')} for {user}")
     for response in responses:
         if response.problem:
             text = f"{response.node.name}: {response.problem}; sessions there may still be open"
-            click.echo(text, err=True)
+            echo(text, err=True)
     return ERROR if result.unresponsive_nodes or not result.sessions else SUCCESS
 
 
@@ -293,7 +294,7 @@ def drain(cfg: config.Config, node: str) -> int:
     deadline = time.monotonic() + STOP_TIMEOUT_S
     while time.monotonic() < deadline:
         if not _is_running(cfg, response.node):
-            click.echo(f"{node} has drained and is stopping")
+            echo(f"{node} has drained and is stopping")
             return SUCCESS
         time.sleep(0.2)
     raise StartError(f"{node} is still running after {STOP_TIMEOUT_S:g} s")
@@ -341,7 +342,7 @@ def forget(cfg: config.Config, node: str) -> None:
             nodes.mark_stopped(transactions, record.number, record.incarnation)
         machines.forget(transactions, node)
     is_listed = any(one.name == node for one in cfg.nodes)
-    click.echo(f"forgot {node}" + ("; also remove it from the key nodes" if is_listed else ""))
+    echo(f"forgot {node}" + ("; also remove it from the key nodes" if is_listed else ""))
 
 
 ops_commands = (status, conns, kick, drain, forget)

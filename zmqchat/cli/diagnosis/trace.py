@@ -11,6 +11,7 @@ import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, open_database, print_table, with_config, write_json
 from zmqchat.cli.diagnosis.nodes import query_nodes
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import StartError
 
@@ -55,7 +56,7 @@ def trace(config: Config, message: str, json: bool) -> int:
         summary = {"id": stored.id, "conversation": stored.conversation, "seq": stored.seq}
         write_json({**summary, "createTime": stored.create_time, "nodes": traces})
         return SUCCESS if traces else ERROR
-    click.echo(
+    echo(
         f"{stored.id}: message {stored.seq} in conversation {stored.conversation!r},"
         f" sent by {stored.sender!r}"
     )
@@ -71,10 +72,10 @@ def trace(config: Config, message: str, json: bool) -> int:
     created_ms = datetime.datetime.fromisoformat(stored.create_time).timestamp() * 1000
     for node in traces:
         if (reason := _explain_missing(node, created_ms)) is not None:
-            click.echo(f"{node.node}: {reason}")
+            echo(f"{node.node}: {reason}")
     for response in responses:
         if response.problem:
-            click.echo(f"{response.node.name}: {response.problem}")
+            echo(f"{response.node.name}: {response.problem}")
     return SUCCESS if traces else ERROR
 
 

@@ -27,6 +27,7 @@ from zmqchat.cli.server.restic.settings import ResticSettings, parse_recovery_ke
 from zmqchat.cli.server.restic.soundness import stage_if_sound
 from zmqchat.cli.server.restic.targets import ask_for_secret, ask_for_target
 from zmqchat.cli.server.setup import plan_account
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 
 OFFSITE_ADVICE = (
@@ -97,7 +98,7 @@ def backup_offsite(layout: ServerLayout, address: str | None, region: str, remov
     key = ResticSettings.require(layout).recovery_key
     if address is None:
         setup.use_target(layout, None)
-        click.echo("Backups are no longer copied off-site. Those at the target remain.")
+        echo("Backups are no longer copied off-site. Those at the target remain.")
         return
     target = ask_for_target(address, region)
     apply_plan(list(setup.plan_programs(layout, target)))
@@ -111,8 +112,8 @@ def backup_offsite(layout: ServerLayout, address: str | None, region: str, remov
             ) from None
         setup.use_target(layout, target)
     if target.folder and target.folder.stat().st_dev == layout.backups.stat().st_dev:
-        click.echo(f"warning: {target.folder} is on the same disk as the local backups", err=True)
-    click.echo("The target is saved. Testing it with a backup, which can take a while.")
+        echo(f"warning: {target.folder} is on the same disk as the local backups", err=True)
+    echo("The target is saved. Testing it with a backup, which can take a while.")
     try:
         _back_up(layout)
     finally:
@@ -128,16 +129,16 @@ def backup_key(layout: ServerLayout) -> None:
 
 def _print_key(layout: ServerLayout) -> None:
     settings = ResticSettings.require(layout)
-    click.echo(
+    echo(
         "\nKeep this outside the server, for example in a password manager."
         " No backup can be read without the key.\n\n"
         f"    Recovery key: {settings.recovery_key}"
     )
     if target := settings.offsite:
         region = f" --region {target.region}" if target.region else ""
-        click.echo(f"    To recover:   sudo zmqchat server recover {target.address}{region}")
+        echo(f"    To recover:   sudo zmqchat server recover {target.address}{region}")
     else:
-        click.echo(f"\n{OFFSITE_ADVICE}")
+        echo(f"\n{OFFSITE_ADVICE}")
 
 
 def _own_repository(layout: ServerLayout, *, offsite: bool) -> ResticRepository:
@@ -157,7 +158,7 @@ def backup_list(layout: ServerLayout, offsite: bool) -> None:
     found: list[object] = [] if offsite else [*backups.list_files(layout.backups)]
     if offsite or (layout.backups / LOCAL_FOLDER).exists():
         found[:0] = describe_snapshots(_own_repository(layout, offsite=offsite))
-    click.echo("\n".join(map(str, found)) or "there is no backup yet")
+    echo("\n".join(map(str, found)) or "there is no backup yet")
 
 
 @server_backup.command("extract")
@@ -226,7 +227,7 @@ def server_recover(
     with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
         with setup.explaining_access(layout, source.target):
             if only_list:
-                click.echo("\n".join(describe_snapshots(source)) or "there is no backup yet")
+                echo("\n".join(describe_snapshots(source)) or "there is no backup yet")
                 return SUCCESS
             snapshots = list_candidates(source, snapshot)
         recovery = ServerRecovery(layout, source, staging, accept)
@@ -238,7 +239,7 @@ def server_recover(
             if not confirm_action(f"Restore {layout.config.parent} from {chosen}?", yes=yes):
                 return ERROR
             recovery.recover_config(chosen)
-            click.echo("The configuration is restored. For the data, continue with --keep-config.")
+            echo("The configuration is restored. For the data, continue with --keep-config.")
             return SUCCESS
         plan = list(recovery.plan(chosen, keep_config=keep_config, may_be_empty=may_be_empty))
         print_plan(plan)

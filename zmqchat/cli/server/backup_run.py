@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-import click
 import msgspec
 import peewee
 
@@ -17,6 +16,7 @@ from zmqchat.cli.common import open_database, warn
 from zmqchat.cli.server import backups, refill_lock
 from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
 from zmqchat.store.db import backup_health, backup_identity, believed_date
@@ -90,7 +90,7 @@ class BackupRun:
             clock_ms = transactions.now_ms()
             believed_ms = believed_date.expiry_time_ms(transactions.database, clock_ms)
             if doubt := believed_date.describe_doubt(transactions.database, clock_ms):
-                click.echo(f"note: {doubt}", err=True)
+                echo(f"note: {doubt}", err=True)
         clocks_s = (time.time(), clock_ms / 1000)
         return backups.ExpiryDates(min(*clocks_s, believed_ms / 1000), max(clocks_s), min(clocks_s))
 
@@ -118,7 +118,7 @@ class BackupRun:
                         host = socket.gethostname()
                         backup_health.record_for_host(transactions, place, host, cause)
         except FAILURES as error:
-            click.echo(f"warning: cannot record the result for the alerts: {error}", err=True)
+            echo(f"warning: cannot record the result for the alerts: {error}", err=True)
 
     def _before_copy(self) -> None:
         """Called once there is room for the copy."""
@@ -150,7 +150,7 @@ class BackupRun:
                 "the database is inconsistent, so the new backup is not verified;"
                 f" restoring it needs {' '.join(kinds)}"
             )
-            click.echo(f"error: {problems[0].text}", err=True)  # names a customer: not for alerts
+            echo(f"error: {problems[0].text}", err=True)  # names a customer: not for alerts
         with self._step(self._place):
             self._moved.add(read_pointers(file))
             self._is_consistent = not problems
@@ -166,7 +166,7 @@ class BackupRun:
         self._check_bucket()
         if self._is_consistent:
             unverified.rename(file)
-            click.echo(f"{file}: {self._describe_success(has_objects=False)}")
+            echo(f"{file}: {self._describe_success(has_objects=False)}")
 
     def _check_bucket(self) -> None:
         """Call this between storing and verifying a local backup.

@@ -5,13 +5,12 @@ from __future__ import annotations
 import socket
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.common import open_database
 from zmqchat.cli.config_file import load_environment
 from zmqchat.cli.server.backups import find_database_id
 from zmqchat.cli.server.layout import ServerLayout, write_file
 from zmqchat.cli.server.programs import run
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError, ZmqchatError
 
 _HOME_FOLDERS = ("/home", "/root", "/run/user")  # what ProtectHome hides
@@ -63,4 +62,4 @@ def set_monitored(layout: ServerLayout, *, is_monitored: bool) -> None:
             else:
                 backup_health.forget(transactions)
     except (ZmqchatError, OSError) as error:
-        click.echo(f"note: the monitoring of backups is unchanged: {error}", err=True)
+        echo(f"note: the monitoring of backups is unchanged: {error}", err=True)

@@ -6,11 +6,10 @@ import contextlib
 import itertools
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.server.layout import read_file, write_file
 from zmqchat.cli.server.restic.repository import CHECK_DAYS
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
 from zmqchat.store.objects.comparison import MovedFiles, require_bucket
@@ -46,15 +45,15 @@ def warn_of_missing_objects(config: Config, backup: Path, *, will_fill_bucket: b
                 require_complete(moved, bucket.address, _ADVICE)
             elif count := moved.count_missing(bucket.address):
                 files = format_count(count, "moved file")
-                click.echo(f"{files} will be copied from off-site to {bucket.address}")
+                echo(f"{files} will be copied from off-site to {bucket.address}")
         except ZmqchatError as error:
-            click.echo(f"warning: the backup needs its bucket: {error}", err=True)
+            echo(f"warning: the backup needs its bucket: {error}", err=True)
 
 
 def require_complete(moved: MovedFiles, place: str, advice: str) -> None:
     """Print the first missing files. The error names no customer, since alerts quote it."""
     if count := moved.count_missing(place):
         for file in itertools.islice(moved.list_missing(place), MAX_LISTED_FILES):
-            click.echo(f"missing or damaged: {file}", err=True)
+            echo(f"missing or damaged: {file}", err=True)
         total = format_count(len(moved), "moved file")
         raise StartError(f"{place} lacks {count:,} of {total}; {advice}")

@@ -27,6 +27,7 @@ from zmqchat.cli.server.removal import plan_removal
 from zmqchat.cli.server.restic.settings import settings_path
 from zmqchat.cli.server.setup import plan_setup
 from zmqchat.cli.server.upgrade import ServerUpgrade
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 
 _STOP_SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
@@ -65,9 +66,9 @@ def server_setup(
     if not skip_checks:
         _check_network(domain)
     print_plan(plan)
-    click.echo(f"By continuing, you accept the terms of {choices.describe_terms()}")
+    echo(f"By continuing, you accept the terms of {choices.describe_terms()}")
     if dry_run:
-        click.echo("This was a dry run; nothing was changed.")
+        echo("This was a dry run; nothing was changed.")
         return SUCCESS
     if not confirm_action("Continue?", yes=yes):
         return ERROR
@@ -85,7 +86,7 @@ def _require_installation(layout: ServerLayout) -> None:
 def _check_network(domain: str) -> None:
     obstacles = list(checks.find_obstacles(domain))
     for obstacle in obstacles:
-        click.echo(f"{'error' if obstacle.is_fatal else 'note'}: {obstacle.text}", err=True)
+        echo(f"{'error' if obstacle.is_fatal else 'note'}: {obstacle.text}", err=True)
     if any(obstacle.is_fatal for obstacle in obstacles):
         raise StartError("nothing was changed; if a check is mistaken, add --skip-checks")
 
@@ -96,7 +97,7 @@ def _print_welcome(layout: ServerLayout) -> None:
     config = layout.load_config()
     command = ("user", "link", config.support.account)
     link = run_release(layout.release_link, *command, "--config", layout.config)
-    click.echo(
+    echo(
         f"\nYour chat is running at {config.url}/\n"
         f"{OFFSITE_ADVICE}\n\n"
         f"Open this link to sign in. It works once, within {LINK_MINUTES} minutes:\n\n"
@@ -149,11 +150,11 @@ def server_upgrade(layout: ServerLayout, skip_backup: bool, yes: bool) -> int:
         for number in _STOP_SIGNALS:  # nor must a second Ctrl-C
             signal.signal(number, signal.SIG_IGN)
         raise StartError(f"{str(error) or 'interrupted'}\n{upgrade.roll_back()}") from error
-    click.echo(f"\nUpgraded to {__version__}. The previous release stays in {upgrade.old}.")
+    echo(f"\nUpgraded to {__version__}. The previous release stays in {upgrade.old}.")
     if not settings_path(layout).exists():
-        click.echo("For smaller, encrypted backups, run: sudo zmqchat server backup switch")
+        echo("For smaller, encrypted backups, run: sudo zmqchat server backup switch")
     if not services:
-        click.echo("The chat was not running, and was not started.")
+        echo("The chat was not running, and was not started.")
     return SUCCESS
 
 
@@ -164,13 +165,13 @@ def server_remove(layout: ServerLayout, yes: bool) -> int:
     """Stop the chat and remove its services; keep all data."""
     checks.require_root_and_systemd()
     if not (plan := list(plan_removal(layout))):
-        click.echo("No services are installed; nothing was changed.")
+        echo("No services are installed; nothing was changed.")
         return SUCCESS
     print_plan(plan)
     if not confirm_action("No data is deleted. Continue?", yes=yes):
         return ERROR
     apply_plan(plan)
-    click.echo(
+    echo(
         f"\nThe chat is offline on this machine. These remain, with the account {ACCOUNT}:\n"
         f"  messages and accounts     {layout.data}\n"
         f"  configuration and secret  {layout.config.parent}\n"

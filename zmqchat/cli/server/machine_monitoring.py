@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-import click
-
 from zmqchat.cli.common import open_database
 from zmqchat.cli.config_file import load_environment
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.plan import ServerChange
+from zmqchat.cli.terminal import echo
 from zmqchat.config.joining import host_node_name
 from zmqchat.errors import ZmqchatError
 
@@ -44,4 +43,4 @@ def forget_machine(layout: ServerLayout) -> None:
                 machines.forget(transactions, name)
     except ZmqchatError as error:
         advice = f"if other machines report this one, run there: zmqchat forget {name}"
-        click.echo(f"note: {error}\nnote: {advice}", err=True)
+        echo(f"note: {error}\nnote: {advice}", err=True)

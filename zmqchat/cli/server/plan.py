@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-import click
+from zmqchat.cli.terminal import echo
 
 
 class ServerChange(NamedTuple):
@@ -16,12 +16,12 @@ class ServerChange(NamedTuple):
 
 
 def print_plan(plan: Sequence[ServerChange]) -> None:
-    click.echo("This will:")
+    echo("This will:")
     for number, change in enumerate(plan, 1):
-        click.echo(f"  {number}. {change.description}")
+        echo(f"  {number}. {change.description}")
 
 
 def apply_plan(plan: Sequence[ServerChange]) -> None:
     for number, change in enumerate(plan, 1):
-        click.echo(f"[{number}/{len(plan)}] {change.description}")
+        echo(f"[{number}/{len(plan)}] {change.description}")
         change.apply()

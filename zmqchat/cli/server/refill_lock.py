@@ -10,11 +10,10 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.restic import contents
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.errors import ZmqchatError
 from zmqchat.store.objects import refill_state
@@ -52,7 +51,7 @@ def _announcing(config: Config) -> Iterator[None]:
             try:
                 announce(config)
             except ZmqchatError as error:
-                click.echo(f"warning: cannot record that the refill is running: {error}", err=True)
+                echo(f"warning: cannot record that the refill is running: {error}", err=True)
 
     announce(config)
     thread = threading.Thread(target=repeat, daemon=True)
@@ -60,7 +59,7 @@ def _announcing(config: Config) -> Iterator[None]:
     try:
         yield
     except KeyboardInterrupt:
-        click.echo("\nthe refill is unfinished; run restore-files to continue it", err=True)
+        echo("\nthe refill is unfinished; run restore-files to continue it", err=True)
         raise
     finally:
         ended.set()

@@ -10,8 +10,6 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.config_file import load_environment
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.backups import new_backup_path
@@ -20,6 +18,7 @@ from zmqchat.cli.server.machine_monitoring import plan_monitoring
 from zmqchat.cli.server.ownership import is_account_writable, plan_ownership
 from zmqchat.cli.server.plan import ServerChange
 from zmqchat.cli.server.programs import ProgramError, restart, run, run_release
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 from zmqchat.service_account import find_controlling_account, rights_of
 
@@ -118,7 +117,7 @@ class ServerUpgrade:
             ) from error
         finally:
             draft.unlink(missing_ok=True)
-        click.echo(f"made and verified {file}")
+        echo(f"made and verified {file}")
 
     def _backup_arguments(self) -> list[str | Path]:
         arguments: list[str | Path] = ["backup", "--config", self._layout.config]

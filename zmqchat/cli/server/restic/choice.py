@@ -15,6 +15,7 @@ from zmqchat.cli.server.backups import is_in_future
 from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.histories import split_histories
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 
 _FORKED = "these backups come from different copies of the database, as with a cloned machine"
@@ -65,7 +66,7 @@ def choose_snapshot(
     history = _choose_history(snapshots)
     chosen = _find_sound(history, is_sound)
     if chosen != history[0]:
-        click.echo(f"note: --snapshot can choose a newer backup: {history[0]}", err=True)
+        echo(f"note: --snapshot can choose a newer backup: {history[0]}", err=True)
     return chosen
 
 
@@ -87,9 +88,9 @@ def _choose_history(snapshots: Sequence[ResticSnapshot]) -> list[ResticSnapshot]
     candidates = [history[0] for history in histories]
     if not sys.stdin.isatty():
         raise _refusal(_FORKED, candidates)
-    click.echo(f"warning: {_FORKED}. The newest of each:", err=True)
+    echo(f"warning: {_FORKED}. The newest of each:", err=True)
     for number, candidate in enumerate(candidates, 1):
-        click.echo(f"  {number}) {candidate}", err=True)
+        echo(f"  {number}) {candidate}", err=True)
     numbers = click.IntRange(1, len(candidates))
     answer: int = click.prompt("Number of the copy to recover", type=numbers, err=True)
     return histories[answer - 1]

@@ -9,11 +9,10 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import require_root_owned
 from zmqchat.cli.server.restic.settings import settings_path
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.secrets import list_secret_files
 from zmqchat.config.text_file import read_limited
@@ -66,7 +65,7 @@ def copy_config(layout: ServerLayout, config: Config, staging: Path) -> None:
 
 
 def _warn_of_missing(path: Path, cause: str) -> None:
-    click.echo(f"warning: {path} is not in the backup ({cause}); keep a copy elsewhere", err=True)
+    echo(f"warning: {path} is not in the backup ({cause}); keep a copy elsewhere", err=True)
 
 
 def _list_secrets(layout: ServerLayout, config: Config) -> Iterator[Path]:
@@ -96,4 +95,4 @@ def restore_config(layout: ServerLayout, staging: Path) -> None:
 
 def set_aside(path: Path) -> None:
     new = path.rename(f"{path}.replaced-{time.strftime('%Y-%m-%d-%H%M%S')}")
-    click.echo(f"note: moved the previous {path.name} to {new}; delete it if you don't need it")
+    echo(f"note: moved the previous {path.name} to {new}; delete it if you don't need it")

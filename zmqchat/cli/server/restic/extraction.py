@@ -7,13 +7,12 @@ import os
 import shutil
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.restic import contents
 from zmqchat.cli.server.restic.choice import choose_snapshot, list_candidates
 from zmqchat.cli.server.restic.repository import ResticRepository
 from zmqchat.cli.server.restic.soundness import stage_if_sound
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 from zmqchat.file_access import describe_os_error
 from zmqchat.service_account import rights_for
@@ -37,4 +36,4 @@ def extract_snapshot(
                     shutil.copyfileobj(source, file)
         except OSError as error:
             raise StartError(f"cannot write {path}: {describe_os_error(error)}") from error
-    click.echo(f"{path}: {chosen}")
+    echo(f"{path}: {chosen}")

@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 
-import click
-
 from zmqchat.cli.server.programs import ProgramError
+from zmqchat.cli.terminal import echo
 
 # restic has the same exit status for damaged data and for an outage.
 _DAMAGE_TEXTS = (
@@ -37,7 +36,7 @@ def refuse(gap: SkippedSnapshotError) -> None:
 
 
 def warn(gap: SkippedSnapshotError) -> None:
-    click.echo(f"warning: {gap}", err=True)
+    echo(f"warning: {gap}", err=True)
 
 
 def is_damage(error: Exception) -> bool:

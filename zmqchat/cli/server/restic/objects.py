@@ -13,14 +13,13 @@ import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import require_complete
 from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.repository import ResticRepository
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.store.objects import sealing
 from zmqchat.store.objects.comparison import MovedFile, MovedFiles, require_bucket
@@ -47,7 +46,7 @@ class ObjectTransfer:
         # The objects of an unreadable batch count as missing, and are copied again.
         self._moved.compare(OFFSITE, offsite.list_objects(gaps.warn))
         if count := self._moved.count_missing(OFFSITE):
-            click.echo(f"copying {format_count(count, 'moved file')} to {offsite}")
+            echo(f"copying {format_count(count, 'moved file')} to {offsite}")
         for files in _split(self._moved.list_missing(OFFSITE)):
             with self._scratch() as folder:
                 self._store_batch(offsite, files, folder / secrets.token_hex(8))
@@ -67,7 +66,7 @@ class ObjectTransfer:
             return
         if folder := offsite.target.folder:
             backups.require_room(folder, self._config, size)
-        click.echo(f"storing a batch of {size / 1e6:,.1f} MB off-site", err=True)
+        echo(f"storing a batch of {size / 1e6:,.1f} MB off-site", err=True)
         offsite.store_objects(batch)
         for file in intact:
             self._moved.mark_present(OFFSITE, file)
@@ -101,11 +100,11 @@ class ObjectTransfer:
         finally:
             shutil.rmtree(folder, ignore_errors=True)
         if count := self._moved.count_missing(OFFSITE):
-            click.echo(f"{format_count(count, 'moved file')} left to copy", err=True)
+            echo(f"{format_count(count, 'moved file')} left to copy", err=True)
 
 
 def print_result(moved: MovedFiles, place: str, added: int) -> None:
-    click.echo(f"{place}: has every moved file; {added:,} of {len(moved):,} added")
+    echo(f"{place}: has every moved file; {added:,} of {len(moved):,} added")
 
 
 def _split(files: Iterable[MovedFile]) -> Iterator[list[MovedFile]]:

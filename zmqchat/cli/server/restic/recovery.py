@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.backup import restore_file
 from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.counts import format_count
@@ -22,6 +20,7 @@ from zmqchat.cli.server.restic.replaced import save_replaced
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.cli.server.restic.setup import use_key, use_target
+from zmqchat.cli.terminal import echo
 from zmqchat.config import sqlite_path
 from zmqchat.errors import StartError, ZmqchatError
 
@@ -56,7 +55,7 @@ class ServerRecovery:
         """A snapshot of release 0.5 is downloaded at once, to count its messages."""
         count = snapshot.message_count
         if count is None:
-            click.echo(f"reading and checking the backup {snapshot}")
+            echo(f"reading and checking the backup {snapshot}")
             count = self._fetch(snapshot)
             # That release also backed up the successor of a vanished database.
             if count == 0 and not may_be_empty:
@@ -167,12 +166,12 @@ class ServerRecovery:
         try:
             refill_lock.announce(config)  # so that no node takes a file for lost
         except ZmqchatError as error:
-            click.echo(f"warning: cannot record that a refill follows: {error}", err=True)
+            echo(f"warning: cannot record that a refill follows: {error}", err=True)
         try:
             self._start()
         except StartError as error:
             self._errors.append(str(error))
-            click.echo("warning: the chat has not started; copying its files anyway", err=True)
+            echo("warning: the chat has not started; copying its files anyway", err=True)
 
     def finish(self) -> None:
         """Call this after the plan, without the backups' lock."""
@@ -186,7 +185,7 @@ class ServerRecovery:
             raise StartError("\n".join(self._errors))
         with open_database(self._layout.load_config()) as transactions:
             is_held = restore_hold.is_held(transactions.database)  # unless confirmed meanwhile
-        click.echo(f"\nThe backup is restored.{_PAUSED if is_held else ''}")
+        echo(f"\nThe backup is restored.{_PAUSED if is_held else ''}")
 
     def _restore_files(self) -> None:
         from zmqchat.cli.server.restic.refill import restore_files
@@ -212,9 +211,9 @@ class ServerRecovery:
             for service in reversed(self._services):
                 restart(service)
             if config.join.enabled:
-                click.echo("to start the nodes, run on each one's machine: zmqchat server join")
+                echo("to start the nodes, run on each one's machine: zmqchat server join")
             elif not self._services:
-                click.echo("start this machine's nodes: systemctl enable --now zmqchat@NAME")
+                echo("start this machine's nodes: systemctl enable --now zmqchat@NAME")
             return
         try:
             apply_plan(list(setup.plan_start(self._layout, config.url)))

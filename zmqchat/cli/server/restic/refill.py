@@ -15,8 +15,6 @@ import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
@@ -26,6 +24,7 @@ from zmqchat.cli.server.programs import ProgramError
 from zmqchat.cli.server.restic import contents, gaps
 from zmqchat.cli.server.restic.objects import BATCH_BYTES, OFFSITE, is_intact, print_result
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 from zmqchat.store.objects import sealing
 from zmqchat.store.objects.bucket import PART_BYTES, Bucket
@@ -58,15 +57,15 @@ def restore_files(
             with open_database(config) as transactions:
                 moved.load_database(transactions.database)
             if not moved:
-                click.echo("the database has no moved files")
+                echo("the database has no moved files")
                 return
             bucket = require_bucket(config)
             moved.compare_bucket(bucket)
             if read_all:
                 moved.read_objects(bucket)
             if count := moved.count_missing(bucket.address):
-                click.echo(f"restoring {format_count(count, 'moved file')} from the backups")
-                click.echo("answers wait for their files, so a restore can be confirmed meanwhile")
+                echo(f"restoring {format_count(count, 'moved file')} from the backups")
+                echo("answers wait for their files, so a restore can be confirmed meanwhile")
                 offsite = offsite.with_cache(staging / "cache") if offsite else None
                 with Progress() as progress:
                     _Refill(bucket, moved, staging, progress).run(offsite, local, folder)
@@ -215,4 +214,4 @@ class _Refill:
     def _warn(self, error: Exception) -> None:
         if isinstance(error, ProgramError):  # restic reports an outage just as it reports damage
             self._has_unread_backup = True
-        click.echo(f"warning: {error}", err=True)
+        echo(f"warning: {error}", err=True)

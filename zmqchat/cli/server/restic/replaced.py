@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.common import warn
 from zmqchat.cli.server import backups
+from zmqchat.cli.terminal import echo
 from zmqchat.config import Config, sqlite_path
 
 _RESTORE_COPIES = 3  # the working copy, the new database, and its write-ahead log
@@ -29,7 +28,7 @@ def save_replaced(config: Config, folder: Path, backup: Path) -> None:
         backups.require_room(folder, config, needed_bytes)
         file = backups.new_backup_path(folder, "-before-restore")
         if save(config.database, file, warn=warn).message_count:
-            click.echo(f"saved the current database; to return to it: zmqchat restore {file}")
+            echo(f"saved the current database; to return to it: zmqchat restore {file}")
         else:
             file.unlink()
     except FAILURES as error:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
-import click
 from msgspec.structs import replace
 
 from zmqchat.cli.common import load_config, open_database, warn
@@ -28,6 +27,7 @@ from zmqchat.cli.server.restic.settings import (
 )
 from zmqchat.cli.server.restic.ssh_key import create_ssh_key
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 
 
@@ -90,7 +90,7 @@ def explaining_access(layout: BackupLayout, target: BackupTarget) -> Iterator[No
     except ProgramError as error:
         if (match := SFTP.fullmatch(target.address)) is None:
             raise
-        click.echo(f"\n{read_file(layout.ssh_folder / 'key.pub')}")
+        echo(f"\n{read_file(layout.ssh_folder / 'key.pub')}")
         raise StartError(
             f"{error}\nIf access was denied, add the public key above to .ssh/authorized_keys of"
             f" {match['user']} on {match['host']}, and run this command again."

@@ -5,8 +5,6 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_run import FAILURES, BackupRun, VanishedDatabaseError
@@ -19,6 +17,7 @@ from zmqchat.cli.server.restic.repository import (
     StoredSnapshot,
     make_tags,
 )
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError
 from zmqchat.store.db import backup_trail
 from zmqchat.store.db.health import ServiceId
@@ -47,7 +46,7 @@ class SnapshotRun(BackupRun):
             with open_database(self._config) as transactions:
                 self._trail = backup_trail.extend(transactions)
         except FAILURES as error:  # a conflict with another machine must not cost the backup
-            click.echo(f"warning: cannot record the backup's history: {error}", err=True)
+            echo(f"warning: cannot record the backup's history: {error}", err=True)
 
     def _store_locally(self, local: ResticRepository, staging: Path) -> bool:
         """Return whether a copy is staged, even if it could not be stored."""
@@ -79,7 +78,7 @@ class SnapshotRun(BackupRun):
         self, offsite: ResticRepository, staging: Path, place: ServiceId, *, is_staged: bool
     ) -> None:
         if self._shares_bucket(offsite):
-            click.echo(f"warning: {shared_bucket.WARNING}; {shared_bucket.ADVICE}", err=True)
+            echo(f"warning: {shared_bucket.WARNING}; {shared_bucket.ADVICE}", err=True)
         is_held = None  # unknown while the database cannot be read
         with self._step(place), open_database(self._config) as transactions:
             is_held = restore_hold.is_held(transactions.database)
@@ -116,7 +115,7 @@ class SnapshotRun(BackupRun):
         An unreadable snapshot only makes this spare older ones, and restic then deletes no data.
         """
         if len(split_histories(snapshots)) > 1:  # they expire together
-            click.echo(f"warning: {repository} {_FORKED}", err=True)
+            echo(f"warning: {repository} {_FORKED}", err=True)
         dates = self._dates.advance(one.time.timestamp() for one in snapshots)
         expired = dates.select_expired(
             snapshots,
@@ -155,7 +154,7 @@ class SnapshotRun(BackupRun):
             result = self._describe_success(has_objects=has_objects)
             if self._shares_bucket(repository):
                 result = "the backup is intact, but in the same bucket as the moved files"
-            click.echo(f"{repository}: {result}; {added}")
+            echo(f"{repository}: {result}; {added}")
 
 
 def _list_offsite(offsite: ResticRepository) -> list[ResticSnapshot]:

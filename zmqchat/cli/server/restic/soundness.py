@@ -7,25 +7,24 @@ import shutil
 import sqlite3
 from pathlib import Path
 
-import click
-
 from zmqchat.cli.progress import Progress
 from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.contents import BACKUP_FILE
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
+from zmqchat.cli.terminal import echo
 from zmqchat.errors import StartError, ZmqchatError
 from zmqchat.file_access import describe_os_error
 
 
 def stage_if_sound(repository: ResticRepository, staging: Path, snapshot: ResticSnapshot) -> bool:
     """Leave a sound snapshot in ``staging``, so that it is downloaded only once."""
-    click.echo(f"checking the database of {snapshot}", err=True)
+    echo(f"checking the database of {snapshot}", err=True)
     file = staging / BACKUP_FILE
     if problem := _download(repository, snapshot, staging) or _find_problem(file):
-        click.echo(f"warning: skipping {snapshot.id[:8]}: {problem}", err=True)
+        echo(f"warning: skipping {snapshot.id[:8]}: {problem}", err=True)
         shutil.rmtree(staging)
         return False
-    click.echo("its database is intact", err=True)
+    echo("its database is intact", err=True)
     if not repository.is_local:  # a local one has no objects; the restore looks into the bucket
         _warn_of_missing_files(repository, file)
     return True
@@ -69,4 +68,4 @@ def _warn_of_missing_files(offsite: ResticRepository, file: Path) -> None:
                 moved.compare(str(offsite), offsite.list_objects(gaps.warn))
                 require_complete(moved, str(offsite), "the bucket or older backups may have them")
         except ZmqchatError as error:
-            click.echo(f"warning: {error}", err=True)
+            echo(f"warning: {error}", err=True)
