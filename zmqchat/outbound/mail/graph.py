@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import contextlib
 import email.policy
 import email.utils
 import logging
@@ -86,7 +85,7 @@ class GraphSender:
         try:
             async with asyncio.timeout_at(deadline):
                 await self._tokens.get(self._account, for_graph=True)
-                with self._open_client(self._origin) as client:
+                async with self._open_client(self._origin) as client:
                     return await client.probe(self._origin)
         except (CredentialsError, TimeoutError) as error:
             return self._describe_failure(error).result
@@ -194,7 +193,7 @@ class GraphSender:
     async def _request(
         self, method: str, url: str, body: bytes, headers: dict[str, str]
     ) -> HttpResponse:
-        with self._open_client(url) as client:
+        async with self._open_client(url) as client:
             response = await client.fetch(
                 url,
                 method=method,
@@ -209,10 +208,10 @@ class GraphSender:
             raise _GraphError(response)
         return response
 
-    def _open_client(self, url: str) -> contextlib.closing[CheckedHttpClient]:
+    def _open_client(self, url: str) -> CheckedHttpClient:
         internal = f"{url}/".startswith(f"{self._origin}/")  # only nodes.yaml can set that host
         proxy = self._tokens.config.outgoing_proxy
-        return contextlib.closing(CheckedHttpClient(internal=internal, proxy=proxy))
+        return CheckedHttpClient(internal=internal, proxy=proxy)
 
     def _to_smtp(self, error: _GraphError, *, has_copies: bool) -> tuple[Step, int, str]:
         """Return the step, the reply code and the status code (RFC 3463) of a similar refusal."""

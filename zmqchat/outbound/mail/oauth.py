@@ -125,7 +125,7 @@ class OAuthClient(NamedTuple):
         headers = {"Content-Type": "application/x-www-form-urlencoded"}
         # The host may be internal, since only nodes.yaml can set it.
         client = CheckedHttpClient(internal=True, proxy=self.config.outgoing_proxy)
-        with contextlib.closing(client):
+        async with client:
             result = await client.request(self._url(endpoint), body, headers, MAX_RESPONSE_BYTES)
         with contextlib.suppress(msgspec.DecodeError, RecursionError):
             if result.ok:
