@@ -42,7 +42,7 @@ async def connect(protocol, port):
         deadline = asyncio.get_running_loop().time() + PATIENCE_S
         result = await MailServer(mail, None, internal=True).probe(deadline)
     else:
-        with contextlib.closing(CheckedHttpClient(internal=True)) as client:
+        async with CheckedHttpClient(internal=True) as client:
             result = await client.probe(f"https://127.0.0.1:{port}/")
     return "" if result.ok else result.response
 
@@ -72,15 +72,6 @@ def serve(listener, tls, protocol):
     ],
 )
 async def test_a_companys_authority(tmp_path, monkeypatch, protocol, trusted, address, error):
-    create = ssl.create_default_context
-
-    def create_strict(*args):
-        """Refuse the authority on every Python, as 3.13 does."""
-        context = create(*args)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT
-        return context
-
-    monkeypatch.setattr(ssl, "create_default_context", create_strict)
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / f"{trusted}.pem"))
     make_authority(tmp_path, "root")
     make_authority(tmp_path, "stranger")

@@ -1,7 +1,7 @@
 """The TLS context for HTTP to outside services, SMTP and IMAP.
 
-It verifies the chain and the host name, by the same rules on every version of Python. The defaults
-of Python 3.13 would refuse many companies' authorities, such as those of inspecting proxies.
+It verifies the chain and the host name. Python's strict default would refuse many companies'
+authorities, such as those of inspecting proxies.
 """
 
 from __future__ import annotations

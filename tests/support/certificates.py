@@ -23,7 +23,7 @@ def make_authority(folder: Path, name: str, names: str = "DNS:localhost,IP:127.0
     openssl(
         folder,
         f"req -x509 {NEW_KEY} -subj /CN={name} -addext subjectAltName={names}"
-        " -addext keyUsage=keyCertSign,digitalSignature"  # required since Python 3.13
+        " -addext keyUsage=keyCertSign,digitalSignature"  # Python's default context requires it
         f" -keyout {name}.key -out {name}.pem -days 2",
     )
 
