@@ -334,8 +334,8 @@ def test_engines_use_no_clock_and_no_io() -> None:
     )
 
 
-def test_timeouts_cannot_lose_a_cancellation() -> None:
-    """Use `asyncio.timeout`: in Python 3.11, `wait_for` ignores a cancellation as its work ends."""
+def test_timeouts_have_one_form() -> None:
+    """Use `asyncio.timeout`, which `wait_for` only wraps."""
     calls = [
         (module, name)
         for module, file in MODULES.items()

@@ -60,7 +60,6 @@ class NodeSession:
     async def welcome(self) -> Welcome:
         """Wait for WELCOME; raise `Unreachable` after a timeout."""
         try:
-            # In Python 3.11, `wait_for` ignores a cancellation that arrives with the result.
             async with asyncio.timeout(WELCOME_TIMEOUT_S):
                 return await asyncio.shield(self._welcome)
         except TimeoutError:

@@ -40,7 +40,6 @@ _LUHN_DOUBLES = bytes.maketrans(b"0123456789", b"0246813579")
 _SPACES = r"\s\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"  # also invisible marks
 _DASHES = r"\-_\u30fc"  # the patterns read folded text, which has no other dashes and dots
 _DOTS = r".\u00b7\u30fb"
-# Only single characters repeat possessively: Python before 3.11.5 mismatches such groups.
 _SPACE = f"[{_SPACES}]{{0,8}}+"
 _SEPARATORS = f"[{_SPACES}{_DASHES}{_DOTS}/+*]"
 _QUOTE_MARKS = r"\n {0,3}+(?:[A-Z]{0,3}+>|\|)[>|\s]{0,40}+"  # where a quote wraps inside a number

@@ -307,8 +307,7 @@ class _End(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast("asyncio.Transport", transport)
-        # Early Python 3.11 ignores a pause in this callback. The next one precedes any read.
-        asyncio.get_running_loop().call_soon(self._apply_pause)
+        self._apply_pause()
 
     def _apply_pause(self) -> None:
         if self.transport is not None and self._stopped_for:

@@ -33,13 +33,12 @@ SIGN_OFF = re.compile(
     r"|saludos|saluti|groet)|cheers|atentamente|с уважением|此致|祝好)[,.!，！]?",
     re.IGNORECASE,
 )
-# An atomic group, since Python before 3.11.5 mismatches a possessive one that fails halfway.
 FILLER = re.compile(
-    r"(?>(?:ok(?:ay)?|yes|no|sure|please|(?:one|just a) (?:moment|second)|ja|nein|bitte"
+    r"(?:ok(?:ay)?|yes|no|sure|please|(?:one|just a) (?:moment|second)|ja|nein|bitte"
     r"|einen moment|oui|non|un instant|好的?|是的|在吗|请?稍等"
     r"|(?:my name is|ich heiße|mein name ist|je m'appelle)(?: \w+){1,2}|我叫\w{1,3}"
     r"|(?:(?:my|the|meine|die) )?(?:order number|bestellnummer)(?: ist?)?(?=\W+\d)"
-    r"|订单号是?(?=\W*\d)|[\W\d_])*)",
+    r"|订单号是?(?=\W*\d)|[\W\d_])*+",
     re.IGNORECASE,
 )
 _ADDRESS = re.compile(r"https?://[!-~]+|(?<![a-z0-9._+-])[a-z0-9._+-]++@[a-z0-9.-]+", re.IGNORECASE)

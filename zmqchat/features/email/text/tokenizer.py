@@ -11,8 +11,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-# Each alternative consumes all that it scans, also if its end is missing. No repetition in
-# `attributes` may fail halfway: Python before 3.11.5 would mismatch the possessive group.
+# Each alternative consumes all that it scans, also if its end is missing.
 _MARKUP = re.compile(
     r"<!--(?:-?>|.*?(?:--!?>|\Z))"
     r"|<(?P<raw>script|style|title|iframe)(?=[\s/>])(?:[^>]*+(?<=/)>|.*?(?:</(?P=raw)[^>]*+>?|\Z))"
