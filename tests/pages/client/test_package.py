@@ -174,9 +174,7 @@ def test_event_types_match_the_node_and_the_manual(project):
 
 
 @pytest.fixture
-def staff(project, tmp_path):
-    if "experimental-websocket" not in run(project, "node", "--help"):
-        pytest.skip("Node.js 20.10 or later is missing")
+def staff(tmp_path):
     with shop_nodes(tmp_path, "https://shop.example.com") as staff:
         yield staff
 
@@ -184,7 +182,7 @@ def staff(project, tmp_path):
 @pytest.mark.cluster
 def test_node_js_sends_and_downloads_a_file(project, staff):
     (project / "chat.js").write_text(CHAT)
-    printed = run(project, "node", "--experimental-websocket", "chat.js", staff.urls[0])
+    printed = run(project, "node", "chat.js", staff.urls[0])
     assert json.loads(printed) == ["My list", "list.txt", "tent, boots"]
 
 
@@ -194,7 +192,7 @@ def test_address_and_fields_of_the_token_are_stored(project, staff):
     claims |= {"email": "zoe@home.example", "email_verified": True, "fields": {"Plan": "pro"}}
     token = jwt.encode(claims, jwt.Key.load(SECRET, "HS256"))
     (project / "sign-in.js").write_text(SIGN_IN)
-    run(project, "node", "--experimental-websocket", "sign-in.js", staff.urls[0], token)
+    run(project, "node", "sign-in.js", staff.urls[0], token)
     with staff.transactions() as transactions:
         proven = customer_profile.find(transactions.database, "shop:7").proven
     assert (proven.email, proven.is_email_verified) == ("zoe@home.example", True)

@@ -2,7 +2,6 @@
 
 import shutil
 import signal
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -19,8 +18,6 @@ PAGE = "docs/developers/agent-client.md"
 
 
 def test_agent_signs_in_answers_and_reconnects(tmp_path):
-    if b"experimental-websocket" not in subprocess.check_output(["node", "--help"]):
-        pytest.skip("Node.js 20.10 or later is missing")
     manual = Manual(tmp_path)
     settings = yaml.safe_load(manual.blocks(PAGE, "yaml")[0])
     origin = manual.quote(PAGE, "http://localhost")
@@ -35,7 +32,7 @@ def test_agent_signs_in_answers_and_reconnects(tmp_path):
         add_user = manual.quote(PAGE, "zmqchat user add")
         assert "anna" in manual.run(f"{add_user} --password-stdin <<<'{PASSWORD}'")
         script = Path(__file__).with_name("agent-client.mjs")
-        argv = ["node", "--experimental-websocket", script, origin, n2, PASSWORD, PATIENCE_S]
+        argv = ["node", script, origin, n2, PASSWORD, PATIENCE_S]
         with Process(tmp_path / "agent.log", list(map(str, argv)), cwd=project) as agent:
             for request, act in (("kill n1", cluster.kill), ("start n1", cluster.start)):
                 agent.expect(request)
