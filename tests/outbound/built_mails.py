@@ -7,7 +7,12 @@ from email.message import EmailMessage
 from typing import Any
 
 from zmqchat.i18n.translator import Translator
-from zmqchat.outbound.mail.answer_mail import AnswerContent, ChatLinks, build_answer_email
+from zmqchat.outbound.mail.answer_mail import (
+    AnswerContent,
+    ChatLinks,
+    build_answer_email,
+    to_outgoing,
+)
 from zmqchat.outbound.mail.templates import Branding
 from zmqchat.protocol.client_events import Message
 
@@ -38,7 +43,8 @@ def build_and_parse(
     *answers: Message, attachments: dict[str, bytes] | None = None, **changes: Any
 ) -> EmailMessage:
     """Build a mail, and parse it as a mail client does."""
-    mail = build_answer_email(AnswerContent(answers, attachments or {}), **{**WHOLE, **changes})
-    read = message_from_bytes(mail.as_bytes(), policy=policy.default)
+    content = AnswerContent(answers, attachments or {})
+    mail = to_outgoing(build_answer_email(content, **{**WHOLE, **changes}), content, WHOLE["to"])
+    read = message_from_bytes(b"".join(mail.pieces()), policy=policy.default)
     assert isinstance(read, EmailMessage)
     return read

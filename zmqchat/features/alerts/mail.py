@@ -15,7 +15,8 @@ from zmqchat.i18n.translator import StaffTranslator, Translator
 from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail.gateway import MailGateway
 from zmqchat.outbound.mail.mailer import UNSUBSCRIBE_LINK_LIFETIME_S, Mailer
-from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.smtp import INCOMPLETE
 from zmqchat.outbound.mail.templates import MailContent, MailLinks, MailQuote, render_email
 from zmqchat.outbound.results import ObsoleteError, SendResult, UndeliverableError, Verdict
 from zmqchat.outbound.text import inline, without_links

@@ -8,7 +8,7 @@ A *reply* to an e-mail has the same answers, its mailbox's signature, and no lin
 
 from __future__ import annotations
 
-import contextlib
+import codecs
 import html
 import itertools
 import mimetypes
@@ -21,6 +21,7 @@ import msgspec
 
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.mail.links import link_urls
+from zmqchat.outbound.mail.outgoing_mail import PIECE_BYTES, OutgoingMail
 from zmqchat.outbound.mail.signature import count_repeated_lines
 from zmqchat.outbound.mail.templates import (
     DEFAULT_COLOUR,
@@ -99,6 +100,10 @@ class AnswerContent(NamedTuple):
     rating_link: str = ""  # for the thumbs of a reply
     rating_translator: Translator | None = None  # if their language is not that of the mail
 
+    def list_attached(self) -> list[tuple[File, bytes]]:
+        files = (answer.file for answer in self.answers if answer.file)
+        return [(one, self.attachments[one.id]) for one in files if one.id in self.attachments]
+
 
 class _Block(NamedTuple):
     """A paragraph in both formats."""
@@ -119,7 +124,7 @@ def build_answer_email(
     subject: str = "",
     subject_prefix: str = "",
 ) -> EmailMessage:
-    """Build a chat mail, or without ``links`` a reply.
+    """Build a chat mail, or without ``links`` a reply. Complete it with `to_outgoing`.
 
     ``sender`` and ``to`` must already be encoded with `smtp_address`.
     """
@@ -136,10 +141,17 @@ def build_answer_email(
     markup = "\n".join(block.html for block in blocks)
     page = _HTML.format(language=t.language, direction=t.direction, blocks=markup)
     mail.add_alternative(page, subtype="html")
-    for file in (answer.file for answer in content.answers if answer.file):
-        if (data := content.attachments.get(file.id)) is not None:
-            _attach(mail, file, data)
+    for file, data in content.list_attached():
+        _add_empty_part(mail, file, data)
     return mail
+
+
+def to_outgoing(
+    mail: EmailMessage, content: AnswerContent, to: str, copies: Sequence[str] = ()
+) -> OutgoingMail:
+    """Join a result of `build_answer_email` with the content of its files."""
+    files = [memoryview(data) for _, data in content.list_attached()]
+    return OutgoingMail(to, mail.as_bytes(), copies, files)
 
 
 def describe_signature(template: str, agent: str | None, branding: Branding, t: Translator) -> str:
@@ -163,7 +175,7 @@ def _default_subject(t: Translator, shop: str, *, is_notice: bool) -> str:
     return t("answer_mail.subject", name=name)
 
 
-def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
+def _add_empty_part(mail: EmailMessage, file: File, content: bytes) -> None:
     mime = file.type
     if mime in ("application/octet-stream", "text/plain"):  # stored so that no browser renders it
         guessed, compression = mimetypes.guess_type(f"/{file.name}", strict=False)
@@ -173,13 +185,22 @@ def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
     params = {}
     if maintype in ("message", "multipart"):  # RFC 2046 forbids base64 for these types
         maintype, subtype = "application", "octet-stream"
-    elif maintype == "text":
-        with contextlib.suppress(UnicodeDecodeError):
-            content.decode()
-            params["charset"] = "utf-8"
+    elif maintype == "text" and _is_utf8(content):
+        params["charset"] = "utf-8"
     # Python would decode a name such as ``=?utf-8?q?=0A?=`` to a line break.
     filename = one_line(file.name).replace("=?", "=_")
-    mail.add_attachment(content, maintype, subtype, filename=filename, params=params)
+    mail.add_attachment(b"", maintype, subtype, filename=filename, params=params)
+
+
+def _is_utf8(content: bytes) -> bool:
+    """Decode in pieces, since a string can need four times the bytes."""
+    pieces = (content[at : at + PIECE_BYTES] for at in range(0, len(content), PIECE_BYTES))
+    try:
+        for _ in codecs.iterdecode(pieces, "utf-8"):
+            pass
+    except UnicodeDecodeError:
+        return False
+    return True
 
 
 class _Writer:

@@ -10,16 +10,18 @@ permanently, since an agent sees the failure and can try again.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import enum
 import logging
 import re
 from collections import deque
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from typing import NamedTuple
 
 from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.mail.oauth import AccessTokens
-from zmqchat.outbound.mail.smtp import MailServer, OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.smtp import MailServer
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.reporting import Reporter, is_failing
 from zmqchat.outbound.results import ObsoleteError, SendResult, Verdict
@@ -37,6 +39,7 @@ log = logging.getLogger(__name__)
 
 MAX_CONNECTIONS = 2  # Microsoft 365 allows three, and a health probe may need one
 MAX_REFUSED_RECIPIENTS = 1000
+MAX_IDLE_RESERVATION_S = 1.0  # while an e-mail with large files waits for a connection
 
 _RECIPIENT_CODE = re.compile(r"[45]\.(1\.([1-46]|10)|2\.\d+)\b")
 _CONTENT_CODE = re.compile(r"5\.(3\.4|6\.\d+)\b")
@@ -93,6 +96,22 @@ def _reason(submission: Submission) -> FailureReason | None:
 
 def _copy_reason(result: SendResult) -> FailureReason:
     return _reason(Submission(Step.RECIPIENT, result)) or FailureReason.REFUSED
+
+
+@contextlib.contextmanager
+def _releasing_files(
+    build: Callable[[], Awaitable[OutgoingMail]],
+) -> Iterator[Callable[[], Awaitable[OutgoingMail]]]:
+    """Free the files when the block ends, even if a traceback still refers to their e-mail."""
+    with contextlib.ExitStack() as stack:
+
+        async def build_and_track() -> OutgoingMail:
+            mail = await build()
+            for file in mail.files:
+                stack.callback(file.release)
+            return mail
+
+        yield build_and_track
 
 
 class MailResult(NamedTuple):
@@ -167,44 +186,71 @@ class MailGateway:
         queued_at_ms: int,
         timeout_s: float | None = None,
         *,
-        before_data: Callable[[], Awaitable[None]] | None = None,
+        before_data: Callable[[OutgoingMail], Awaitable[None]] | None = None,
+        file_bytes: int = 0,
     ) -> MailResult:
         """Wait for a connection, and submit an e-mail; ``timeout_s`` includes the wait.
 
         ``build`` is called again right before the text is sent, so that it is current however slow
         the server is. It raises `ObsoleteError` if nothing is left to send. ``before_data`` is
         called after that; from then on, the e-mail may arrive.
+
+        ``build`` may hold ``file_bytes`` of files, but only in the e-mails that it returns.
         """
         deadline = timeout_s and asyncio.get_running_loop().time() + timeout_s
         try:
-            async with asyncio.timeout_at(deadline) as waiting, self.gate.enter(priority):
+            async with asyncio.timeout_at(deadline) as waiting, self._admit(priority, file_bytes):
                 waiting.reschedule(None)
-                return await self._submit(build, queued_at_ms, deadline, before_data)
+                with _releasing_files(build) as build_for_now:
+                    return await self._submit(build_for_now, queued_at_ms, deadline, before_data)
         except TimeoutError:
             text = "timeout: the server has not finished with earlier e-mails"
             return MailResult(Verdict.FAILED, SendResult(ok=False, status=None, response=text))
+
+    @contextlib.asynccontextmanager
+    async def _admit(self, priority: Priority, file_bytes: int) -> AsyncIterator[None]:
+        """Wait for a connection and for room in the `FileBudget`.
+
+        Neither is held during a long wait for the other: small e-mails need the connection, and
+        the large jobs of the whole node would wait for a server that is down.
+        """
+        budget = self._store.file_budget
+        while True:
+            async with self.gate.enter(priority):
+                if budget.has_room(file_bytes):
+                    async with budget.reserve(file_bytes):
+                        yield
+                    return
+            async with budget.reserve(file_bytes), contextlib.AsyncExitStack() as stack:
+                try:
+                    async with asyncio.timeout(MAX_IDLE_RESERVATION_S):
+                        await stack.enter_async_context(self.gate.enter(priority))
+                except TimeoutError:
+                    continue
+                yield
+                return
 
     async def _submit(
         self,
         build: Callable[[], Awaitable[OutgoingMail]],
         at_ms: int,
         deadline: float | None,
-        before_data: Callable[[], Awaitable[None]] | None,
+        before_data: Callable[[OutgoingMail], Awaitable[None]] | None,
     ) -> MailResult:
-        to, _, copies = await build()
+        to, _, copies, _ = await build()
 
-        async def current_text() -> bytes:
+        async def build_current() -> OutgoingMail:
             if (mail := await build()).to != to or mail.copies != copies:
                 raise ObsoleteError
             if before_data is not None:
-                await before_data()
-            return mail.text
+                await before_data(mail)
+            return mail
 
         server, attempt = (
             self.server,
             self._store.health.begin(ServiceKind.MAIL, self._service.item),
         )
-        submission = await server.submit(to, current_text, deadline, copies)
+        submission = await server.submit(to, build_current, deadline, copies)
         verdict = await self._judge(submission, to, at_ms)
         if verdict in (Verdict.SENT, Verdict.FAILED):
             name = f"mail server {server.settings.server}"

@@ -13,13 +13,14 @@ import email.utils
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
-from typing import NamedTuple, cast
+from typing import NamedTuple
 from urllib.parse import quote
 
 import msgspec
 
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse
 from zmqchat.outbound.mail.oauth import MAX_ERROR_CHARS, AccessTokens, CredentialsError
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.results import SendResult
 from zmqchat.protocol.names import one_line
@@ -68,7 +69,7 @@ class _GraphError(Exception):
 class _DraftFile(NamedTuple):
     name: str
     type: str
-    content: bytes
+    content: memoryview
 
 
 class GraphSender:
@@ -93,14 +94,14 @@ class GraphSender:
     async def submit(
         self,
         to: str,
-        text: Callable[[], Awaitable[bytes]],
+        build: Callable[[], Awaitable[OutgoingMail]],
         deadline: float | None,
         copies: Sequence[str],
     ) -> Submission:
         try:
             async with asyncio.timeout_at(deadline):
                 await self._tokens.get(self._account, for_graph=True)
-                mime, files = await asyncio.to_thread(_prepare, await text(), [to, *copies])
+                mime, files = await asyncio.to_thread(_prepare, await build(), [to, *copies])
                 await (self._send_draft(mime, files) if files else self._send_mime(mime))
         except _GraphError as error:
             step, status, prefix = self._to_smtp(error, has_copies=bool(copies))
@@ -154,13 +155,13 @@ class GraphSender:
         content = {"@odata.type": "#microsoft.graph.fileAttachment", "contentBytes": file.content}
         await self._call(f"{draft}/attachments", {**content, **fields})
 
-    async def _upload(self, session: HttpResponse, content: bytes) -> None:
+    async def _upload(self, session: HttpResponse, content: memoryview) -> None:
         """The session's URL is on another host, and contains its own token."""
         url, response = _decode(session).upload_url, session
         if not url.startswith(("https://", f"{self._origin}/")):
             raise _GraphError(session)
         for start in range(0, len(content), UPLOAD_CHUNK_BYTES):
-            chunk = content[start : start + UPLOAD_CHUNK_BYTES]
+            chunk = bytes(content[start : start + UPLOAD_CHUNK_BYTES])
             span = f"bytes {start}-{start + len(chunk) - 1}/{len(content)}"
             headers = {"Content-Type": "application/octet-stream", "Content-Range": span}
             response = await self._request("PUT", url, chunk, headers)
@@ -241,23 +242,24 @@ def _decode(response: HttpResponse) -> _GraphReply:
         return _GraphReply()
 
 
-def _prepare(raw: bytes, recipients: Sequence[str]) -> tuple[bytes, list[_DraftFile]]:
+def _prepare(mail: OutgoingMail, recipients: Sequence[str]) -> tuple[bytes, list[_DraftFile]]:
     """Return an e-mail in Base64, and the files that were taken out of it.
 
     Graph has no envelope, so recipients that no header names are added as Bcc.
     """
-    head = email.message_from_bytes(raw[: raw.find(b"\r\n\r\n")])
+    head = email.message_from_bytes(mail.text[: mail.text.find(b"\r\n\r\n")])
     fields = [one_line(str(one)) for name in ("To", "Cc") for one in head.get_all(name, [])]
     named = {address for _, address in email.utils.getaddresses(fields)}
     files = []
-    if len(raw) > MAX_MIME_BYTES and head.get_content_type() == "multipart/mixed":
-        mail = email.message_from_bytes(raw, policy=_POLICY)
-        body, *attachments = mail.iter_parts()
-        for part in attachments:
-            content = cast("bytes", part.get_payload(decode=True))
+    if mail.files and mail.size > MAX_MIME_BYTES:
+        draft = email.message_from_bytes(mail.text, policy=_POLICY)
+        body, *attachments = draft.iter_parts()
+        for part, content in zip(attachments, mail.files, strict=True):
             files.append(_DraftFile(part.get_filename("file"), part.get_content_type(), content))
-        mail.set_payload([body])
-        raw = mail.as_bytes()
+        draft.set_payload([body])
+        raw = draft.as_bytes()
+    else:
+        raw = b"".join(mail.pieces())
     if blind := ",\r\n ".join(one for one in recipients if one not in named):
         raw = f"Bcc: {blind}\r\n".encode() + raw
     return base64.b64encode(raw), files

@@ -7,7 +7,7 @@ from email.message import EmailMessage
 
 from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail.gateway import MailGateway, MailResult
-from zmqchat.outbound.mail.smtp import OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.protocol.client_events import Message
 
 
@@ -27,6 +27,8 @@ class MailOrigin:
     def mark(self, mail: EmailMessage, event: str, to: str, answers: Sequence[Message]) -> None:
         """Add the headers by which replies and bounces are recognised."""
 
-    async def send(self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int) -> MailResult:
+    async def send(
+        self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, file_bytes: int
+    ) -> MailResult:
         """Submit the e-mail, like `MailGateway.send`. ``build`` must call `mark`."""
-        return await self.gateway.send(build, Priority.NORMAL, at_ms)
+        return await self.gateway.send(build, Priority.NORMAL, at_ms, file_bytes=file_bytes)

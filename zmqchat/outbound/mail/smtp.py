@@ -17,6 +17,8 @@ from zmqchat.config.sections.mailboxes import GRAPH_HOST
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.mail.graph import GraphSender
 from zmqchat.outbound.mail.oauth import AccessTokens
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.smtp_client import SmtpClient
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outgoing_tls import get_tls_context
@@ -48,14 +50,6 @@ _ERRORS = (aiosmtplib.SMTPException, OSError, UnicodeError)
 
 class _NoStartTlsError(aiosmtplib.SMTPException):
     """The server does not offer STARTTLS, which the settings require."""
-
-
-class OutgoingMail(NamedTuple):
-    """An e-mail that is ready to send."""
-
-    to: str
-    text: bytes
-    copies: Sequence[str] = ()  # further recipients; it is sent even if they are refused
 
 
 class MailServer(NamedTuple):
@@ -117,18 +111,18 @@ class MailServer(NamedTuple):
     async def submit(
         self,
         to: str,
-        text: Callable[[], Awaitable[bytes]],
+        build: Callable[[], Awaitable[OutgoingMail]],
         deadline: float | None = None,
         copies: Sequence[str] = (),
     ) -> Submission:
-        """Send an e-mail; ``text`` is called once the recipient is accepted. Errors are returned.
+        """Send an e-mail; ``build`` is called once the recipient is accepted. Errors are returned.
 
         ``deadline`` is a time of the event loop.
         """
         if not self.is_complete:
             return Submission(Step.LOGIN, INCOMPLETE)
         if graph := self._make_graph_sender():
-            return await graph.submit(to, text, deadline, copies)
+            return await graph.submit(to, build, deadline, copies)
         step, reply, may_be_sent = Step.LOGIN, None, False
         try:
             async with asyncio.timeout_at(deadline), self._session() as client:
@@ -138,9 +132,9 @@ class MailServer(NamedTuple):
                 await client.rcpt(to)
                 refused = await _add_copies(client, copies)
                 step = Step.DATA
-                content = await text()
+                mail = await build()
                 may_be_sent = client.is_connected
-                reply = await client.data(content, timeout=DATA_TIMEOUT_S)
+                reply = await client.send_data(mail.pieces(), DATA_TIMEOUT_S)
         except _ERRORS as error:
             if reply is None:
                 result = _describe_error(error, step)
@@ -174,14 +168,14 @@ class MailServer(NamedTuple):
         return None
 
     @contextlib.asynccontextmanager
-    async def _session(self) -> AsyncIterator[aiosmtplib.SMTP]:
+    async def _session(self) -> AsyncIterator[SmtpClient]:
         settings = self.settings
         address = parse_address(settings.server or "")
         if address is None:
             raise OSError("no mail server is set")
         tls = await get_tls_context()
         connection = await connect_socket(*address, internal=self.internal)
-        client = aiosmtplib.SMTP(
+        client = SmtpClient(
             sock=connection,
             hostname=address.host,  # used to verify the certificate
             local_hostname=ehlo_name(settings),

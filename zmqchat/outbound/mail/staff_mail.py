@@ -16,7 +16,8 @@ from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail.gateway import MailResult
 from zmqchat.outbound.mail.mailer import Mailer
-from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.smtp import INCOMPLETE
 from zmqchat.outbound.mail.templates import NoticeKind, build_notice
 from zmqchat.outbound.results import SendResult
 from zmqchat.protocol.customer_profile import clean_email, smtp_address

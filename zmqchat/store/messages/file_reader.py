@@ -6,6 +6,7 @@ erasure. No database thread or connection waits for the file store.
 
 from __future__ import annotations
 
+import io
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any
 
@@ -54,8 +55,10 @@ class FileReader:
     async def read_whole(self, conversation: str, key: str) -> bytes | None:
         if (stored := await self.query(files.find, conversation, key)) is None:
             return None
-        content = b"".join([chunk async for chunk in self.read_chunks(stored)])
-        return content if len(content) == stored.file.bytes else None
+        content = io.BytesIO(bytes(stored.file.bytes))  # joining the chunks would need two copies
+        async for chunk in self.read_chunks(stored):
+            content.write(chunk)
+        return content.getvalue() if content.tell() == stored.file.bytes else None
 
     async def read_range(self, key: str, start: int, size: int) -> bytes | None:
         """Read a part of a file whose chunks have the standard size."""

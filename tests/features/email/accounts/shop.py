@@ -6,7 +6,7 @@ from tests.support.accounts import ask, data_of
 from tests.web.auth.sso.company import Browser
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail.smtp import OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 
 CARD = "mailbox/support"
 

@@ -6,6 +6,7 @@ import pytest
 
 from tests.features.messengers.sending.pager import LONG, PARTS, talking
 from tests.features.privacy import copies
+from tests.support.client import until
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.installed import DATA
 from zmqchat.features.messengers.interface.errors import (
@@ -18,6 +19,7 @@ from zmqchat.features.messengers.sending import statuses
 from zmqchat.features.privacy.purge import purge
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.protocol.delivery import FailureReason
+from zmqchat.store.messages import file_budget
 from zmqchat.store.outbound import channel_answers
 
 
@@ -175,3 +177,15 @@ async def test_erasure_and_retention_delete_outside_ids(db, is_erased):
             talk.now_ms[0] += 2 * 86_400_000
             await talk.store.write(purge, DATA, days=1)
         assert not db.run("SELECT id FROM messenger_part")
+
+
+async def test_a_large_file_waits_for_room_in_memory(db, monkeypatch):
+    monkeypatch.setattr(file_budget, "MAX_SMALL_BYTES", 2)
+    async with talking(db, max_file_bytes=3) as (talk, pager):
+        budget = talk.store.file_budget
+        await talk.attach("")
+        async with budget.reserve(file_budget.MAX_HELD_BYTES):
+            delivery = asyncio.create_task(talk.deliver())
+            await until("the file to wait", lambda: budget.waiting, lambda: pager.tried)
+            assert pager.tried == []
+        assert (await delivery, budget.held) == (["sent"], 0)

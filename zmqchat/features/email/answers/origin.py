@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import json
 import logging
 from collections.abc import Awaitable, Callable, Sequence
@@ -18,7 +17,7 @@ from zmqchat.outbound.channels.channel import Handover
 from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail.gateway import MailResult
 from zmqchat.outbound.mail.origin import MailOrigin
-from zmqchat.outbound.mail.smtp import OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
@@ -55,7 +54,7 @@ class MailboxOrigin(MailOrigin):
         self._route = handover.answers[0].route if handover else ReplyRoute()
         self._marked = SentMail("", "", mailbox.id, "")
         self._is_key_new = False
-        self.sent_copy = b""  # for the Sent folder, if it differs from the e-mail
+        self.sent_copy = b""  # the text for the Sent folder, if it differs from the e-mail's
         self._alias = alias
         route = self._route
         self.copies = tuple(one for one in route.copies if not self.refuses(one))
@@ -118,9 +117,12 @@ class MailboxOrigin(MailOrigin):
         subject = threads.to_subject(self._route)
         return json.dumps([letter.id, to, self.copies, subject, texts, files])
 
-    async def send(self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int) -> MailResult:
-        record = functools.partial(self._record, build)
-        result = await self.gateway.send(build, Priority.NORMAL, at_ms, before_data=record)
+    async def send(
+        self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, file_bytes: int
+    ) -> MailResult:
+        result = await self.gateway.send(
+            build, Priority.NORMAL, at_ms, before_data=self._record, file_bytes=file_bytes
+        )
         sent = self._marked
         refused = {to_stored(address): why for address, why in result.refused_copies.items()}
         invalid = (one for one in sent.all_copies if not can_send_to(one))
@@ -138,7 +140,7 @@ class MailboxOrigin(MailOrigin):
             log.warning("cannot record the recipients of an e-mail to %s: %s", sent.customer, error)
         return result
 
-    async def _record(self, build: Callable[[], Awaitable[OutgoingMail]]) -> None:
+    async def _record(self, mail: OutgoingMail) -> None:
         sent = self._marked
         if self._handover is not None:
             self.attempts = {one.message.seq: one.attempt for one in self._handover.answers}
@@ -150,8 +152,8 @@ class MailboxOrigin(MailOrigin):
         if (letter := self._route.letter) and letter.subject:
             await self._store.write(routes.keep_subject, sent.customer, self._route, letter.subject)
         if self._handover is not None:
-            first, raw = self._handover.answers[0], self.sent_copy or (await build()).text
-            step = await sent_copies.prepare(self._store, self._mailbox, first, sent.key, raw)
+            first, copy = self._handover.answers[0], mail._replace(text=self.sent_copy or mail.text)
+            step = await sent_copies.prepare(self._store, self._mailbox, first, sent.key, copy)
             await self._handover.begin(step)
 
 

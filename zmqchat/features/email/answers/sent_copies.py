@@ -5,13 +5,17 @@ The transaction that claims an answer also completes its copy, so a crash cannot
 
 from __future__ import annotations
 
+import contextlib
+import io
 import logging
 import secrets
+from collections.abc import AsyncIterator, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from peewee import Value
 
 from zmqchat.config import MailboxConfig
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
@@ -36,35 +40,48 @@ class SentCopy(NamedTuple):
 
 
 async def prepare(
-    store: Store, mailbox: MailboxConfig, first: QueuedAnswer, reply_key: str, raw: bytes
+    store: Store, mailbox: MailboxConfig, first: QueuedAnswer, reply_key: str, mail: OutgoingMail
 ) -> ChannelStep | None:
     """Begin a copy, if one is wanted. Return the step that completes it, for the answer's claim."""
     if not (mailbox.sent_folder and mailbox.imap_server) or first.is_automatic:
         return None
-    if len(raw) > CHUNK_BYTES and not await store.read(store.file_limits.has_disk_space, len(raw)):
+    if mail.size > CHUNK_BYTES and not await store.read(
+        store.file_limits.has_disk_space, mail.size
+    ):
         log.warning("the disk is nearly full, sending a large e-mail without a copy in Sent")
         return None
     table, key, message = SentCopyTable, secrets.token_hex(16), int(first.message.id, 16)
     row = {"key": key, "mailbox": mailbox.id, "reply_key": reply_key, "message": message}
     now_ms = await store.time_ms()
 
-    def add(database: Database, number: int) -> None:
+    def add(database: Database, number: int, data: bytes) -> None:
         if MessageTable.select().where(MessageTable.id == message).exists(database):
-            data = raw[number * CHUNK_BYTES : (number + 1) * CHUNK_BYTES]
             insert = table.insert(row, number=number, at=now_ms, data=data)
             insert.on_conflict_ignore().execute(database)
 
-    def write(transactions: Transactions, number: int) -> None:
+    def write(transactions: Transactions, number: int, data: bytes) -> None:
         with transactions.write():
-            add(transactions.database, number)
+            add(transactions.database, number, data)
 
     def complete(database: Database) -> None:
         table.delete().where(table.message == message, table.key != key).execute(database)
-        add(database, 0)
+        add(database, 0, first_chunk)
 
-    for start in range(CHUNK_BYTES, len(raw), CHUNK_BYTES):
-        await store.write_chunk(write, start // CHUNK_BYTES)
+    chunks = _to_chunks(mail.pieces())
+    first_chunk = next(chunks)
+    for number, chunk in enumerate(chunks, 1):
+        await store.write_chunk(write, number, chunk)
     return complete
+
+
+def _to_chunks(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    rest = b""
+    for piece in pieces:
+        rest += piece
+        while len(rest) > CHUNK_BYTES:
+            yield rest[:CHUNK_BYTES]
+            rest = rest[CHUNK_BYTES:]
+    yield rest
 
 
 def list_due(database: Database, mailbox: str, now_ms: int, delay_ms: int) -> list[SentCopy]:
@@ -78,12 +95,19 @@ def list_due(database: Database, mailbox: str, now_ms: int, delay_ms: int) -> li
     return [SentCopy(*row) for row in fetch_rows(database, query)]
 
 
-def read(database: Database, copy: SentCopy) -> bytes | None:
-    """Return an e-mail, unless its deletion has begun."""
+@contextlib.asynccontextmanager
+async def read(store: Store, copy: SentCopy) -> AsyncIterator[bytes | None]:
+    """Hold an e-mail within the `FileBudget`. It is None if its deletion has begun."""
     table = SentCopyTable
-    query = table.select(table.number, table.data).where(table.key == copy.key)
-    chunks = dict(fetch_rows(database, query.order_by(table.number)))
-    return b"".join(chunks.values()) if 0 in chunks else None
+    listing = table.select(table.number).where(table.key == copy.key).order_by(table.number)
+    numbers = await store.read(fetch_rows, listing)
+    async with store.file_budget.reserve(len(numbers) * CHUNK_BYTES):
+        raw = io.BytesIO()
+        for (number,) in numbers:
+            query = table.select(table.data).where(table.key == copy.key, table.number == number)
+            raw.writelines(data for (data,) in await store.read(fetch_rows, query))
+        is_complete = (0,) in numbers and await store.read(fetch_rows, listing) == numbers
+        yield raw.getvalue() if is_complete else None
 
 
 async def delete(store: Store, reply_key: str) -> None:

@@ -27,7 +27,8 @@ from zmqchat.features.email.reading.mail import SenderCheck
 from zmqchat.features.email.reading.sender_check import MICROSOFT, is_forgeable
 from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.outbound.gate import Priority
-from zmqchat.outbound.mail.smtp import INCOMPLETE, OutgoingMail
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.smtp import INCOMPLETE
 from zmqchat.outbound.results import SendResult
 from zmqchat.protocol import team_mail
 from zmqchat.protocol.names import one_line
@@ -152,8 +153,8 @@ class RoundTrip:
         server, key = self._gateway.server, secrets.token_hex(8)
         to = server.sender.replace("@", f"+{key}@")
 
-        async def build() -> bytes:
-            return self._build(to, key)
+        async def build() -> OutgoingMail:
+            return OutgoingMail(to, self._build(to, key))
 
         _check((await server.submit(to, build, _deadline(PLUS_TIMEOUT_S))).result)
         async with asyncio.timeout(PLUS_TIMEOUT_S):

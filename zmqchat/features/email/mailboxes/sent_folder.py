@@ -197,10 +197,12 @@ class SentFolderReader(_AnswerReader):
             self.sent_problem = ""
 
     async def _file(self, imap: ImapConnection, copy: sent_copies.SentCopy) -> None:
-        raw = await self._services.store.read(sent_copies.read, copy)
-        if raw is None or not self._lease.is_held:
-            return
-        if refusal := await imap.call(imap.session.append, self._folder_for_copies, raw):
+        async with sent_copies.read(self._services.store, copy) as raw:
+            if raw is None or not self._lease.is_held:
+                return
+            refusal = await imap.call(imap.session.append, self._folder_for_copies, raw)
+            del raw
+        if refusal:
             self.sent_problem, self._retry_at[copy] = refusal, time.monotonic() + REFUSED_RETRY_S
         else:
             await sent_copies.delete(self._services.store, copy.reply_key)

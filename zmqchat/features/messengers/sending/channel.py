@@ -66,7 +66,13 @@ class MessengerChannel:
 
     async def send(self, handover: Handover) -> HandoverResult:
         customer = handover.answers[0].message.conversation
-        return await self._calls.in_turn(customer, lambda: self._send_next(handover))
+        size = sum(one.message.file.bytes for one in handover.answers if one.message.file)
+
+        async def send_within_budget() -> HandoverResult:
+            async with self._store.file_budget.reserve(size):  # before the plan and the claim
+                return await self._send_next(handover)
+
+        return await self._calls.in_turn(customer, send_within_budget)
 
     async def _send_next(self, handover: Handover) -> HandoverResult:
         answers = handover.answers
