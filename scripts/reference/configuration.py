@@ -81,7 +81,6 @@ start, and `zmqchat config check` and `zmqchat doctor` list it.
 | `colour: #2f6b3a` | no value, and a comment | `"#2f6b3a"` |
 | `name: Shop #1` | `Shop`, and a comment | `"Shop #1"` |
 | `name: Shop ＃ old`, or `#` after a full-width space | one text | a plain space and `#` |
-| `name: 小小`, saved as GBK | `СС` | the file as UTF-8 with a byte-order mark |
 
 These keys get a warning if they have no effect:
 

@@ -16,13 +16,6 @@ def read_name(folder, written, encoding="utf-8"):
     return load(file, {}, warnings).auth.sites[0].look.name, "\n".join(warnings)
 
 
-@pytest.mark.parametrize("written", ["小小", "'小小'", "小小  # 店名"])
-def test_gbk_that_is_valid_utf_8_keeps_its_value_with_a_warning(tmp_path, written):
-    name, warning = read_name(tmp_path, written, "gbk")
-    assert name == "СС"
-    assert "line 6: auth.sites[0].look.name: 'СС' is read as UTF-8, but would be '小小'" in warning
-
-
 @pytest.mark.parametrize(
     ("written", "encoding"),
     [
@@ -34,7 +27,7 @@ def test_gbk_that_is_valid_utf_8_keeps_its_value_with_a_warning(tmp_path, writte
         ("'青山 ＃1'", "utf-8"),
     ],
 )
-def test_no_warning_without_a_doubt(tmp_path, written, encoding):
+def test_no_warning_for_ordinary_text(tmp_path, written, encoding):
     assert read_name(tmp_path, written, encoding)[1] == ""
 
 

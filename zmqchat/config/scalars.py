@@ -148,9 +148,7 @@ class _Converter:
             raise ConfigError(f"{self._source}: line {scalar.line}: {typo[1]}")
 
     def _check_signs(self, scalar: Scalar, key: KeySpec, path: str) -> None:
-        """Warn of the traces of a Chinese or Japanese keyboard or editor."""
-        if scalar.doubt:
-            self._warn(scalar, path, f"{scalar.doubt}; save the file as UTF-8 with a BOM")
+        """Warn of the traces of a Chinese or Japanese keyboard."""
         if not scalar.is_plain:
             return
         if comment := _KEPT_COMMENT.search(scalar.text):

@@ -12,12 +12,7 @@ from pathlib import Path
 from zmqchat.file_access import open_for_reading
 
 MAX_FILE_BYTES = 10 * 1024 * 1024  # for configuration and secret files
-
-_BOMS = (
-    (codecs.BOM_UTF8, "utf-8"),
-    (codecs.BOM_UTF16_LE, "utf-16-le"),
-    (codecs.BOM_UTF16_BE, "utf-16-be"),
-)
+_UTF_16_BOMS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
 def read_limited(path: Path, max_bytes: int = MAX_FILE_BYTES) -> bytes:
@@ -30,20 +25,17 @@ def read_limited(path: Path, max_bytes: int = MAX_FILE_BYTES) -> bytes:
 
 
 def decode(data: bytes, errors: str = "strict") -> str:
-    """Decode UTF-8, or UTF-16 with a byte-order mark.
-
-    Raises `ValueError` with the line number if decoding fails.
-    """
-    bom, encoding = next(((m, e) for m, e in _BOMS if data.startswith(m)), (b"", "utf-8"))
+    """Raises `ValueError` with the line number if decoding fails."""
+    encoding = "UTF-16" if data.startswith(_UTF_16_BOMS) else "UTF-8"
     try:
-        return data.removeprefix(bom).decode(encoding, errors)
+        return data.decode(encoding, errors).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start + len(bom)) + 1
-        raise ValueError(f"line {line} is not {encoding.upper()}; save the file as UTF-8") from None
+        line = data.count(b"\n", 0, error.start) + 1
+        raise ValueError(f"line {line} is not {encoding}; save the file as UTF-8") from None
 
 
 def has_bom(data: bytes) -> bool:
-    return data.startswith(tuple(bom for bom, _ in _BOMS))
+    return data.startswith((codecs.BOM_UTF8, *_UTF_16_BOMS))
 
 
 def strip_secret(data: bytes) -> bytes:

@@ -7,7 +7,6 @@ objects, which `scalars` converts by the schema.
 from __future__ import annotations
 
 import dataclasses
-import functools
 import re
 from collections.abc import Iterable
 from pathlib import Path
@@ -15,10 +14,9 @@ from typing import Any, NamedTuple
 
 import yaml
 
-from zmqchat.config.text_file import MAX_FILE_BYTES, decode, has_bom, read_limited
+from zmqchat.config.text_file import MAX_FILE_BYTES, decode, read_limited
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
-from zmqchat.protocol.codec_choice import UTF_8, choose_codec, describe_doubt
 
 MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 6
 MAX_VALUES = 100_000  # keys and values, counting those that aliases repeat
@@ -72,7 +70,6 @@ class Scalar:
     line: int = dataclasses.field(compare=False)
     comment: str = dataclasses.field(compare=False)  # if it may be meant as part of the value
     is_plain: bool = dataclasses.field(compare=False)  # without quotes
-    doubt: str = dataclasses.field(compare=False)  # if it may have been saved in another encoding
 
     def __repr__(self) -> str:
         return self.text
@@ -87,9 +84,8 @@ class _Size(NamedTuple):
 class _Loader(yaml.SafeLoader):
     """A safe loader that also rejects duplicate keys, oversized content and undecodable values."""
 
-    def __init__(self, text: str, *, may_be_gbk: bool) -> None:
+    def __init__(self, text: str) -> None:
         super().__init__(text)
-        self._may_be_gbk = may_be_gbk
         self._text = text
         # The limits are meant for aliases. A large export can exceed them without any.
         self._max_values = max(MAX_VALUES, 2 * min(text.count("\n"), 2 * MAX_VALUES))
@@ -138,15 +134,8 @@ class _Loader(yaml.SafeLoader):
         if _REPLACEMENT_CHAR in text:
             raise _error("a character is not UTF-8; save the file as UTF-8", node.start_mark)
         comment = None if node.style else _HASH_TEXT.match(self._text, node.end_mark.index)
-        written = self._text[node.start_mark.index : node.end_mark.index]
-        return Scalar(
-            text,
-            self._guess(node, text),
-            node.start_mark.line + 1,
-            comment[1] if comment else "",
-            not node.style,
-            describe_doubt(written.encode()) if self._may_be_gbk else "",
-        )
+        guess, line = self._guess(node, text), node.start_mark.line + 1
+        return Scalar(text, guess, line, comment[1] if comment else "", not node.style)
 
     def _guess(self, node: yaml.ScalarNode, text: str) -> object:
         if node.tag == _TEXT_TAG or len(text) > _MAX_GUESSED_CHARS or text in ("=", "<<"):
@@ -180,15 +169,13 @@ def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
     # A comment may be in any code page; a value that cannot be decoded is rejected.
-    may_be_gbk = not has_bom(data) and choose_codec(data, "gbk") != UTF_8
-    return parse_yaml(decode(data, errors="replace"), str(path), may_be_gbk=may_be_gbk)
+    return parse_yaml(decode(data, errors="replace"), str(path))
 
 
-def parse_yaml(text: str, source: str, *, may_be_gbk: bool = False) -> object:
+def parse_yaml(text: str, source: str) -> object:
     """Like `read_yaml`, for a text. Errors start with ``source``."""
-    loader: Any = functools.partial(_Loader, may_be_gbk=may_be_gbk)
     try:
-        raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader
+        raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         position = f"{_error_position(text, error)}: " if mark else ""

@@ -68,20 +68,21 @@ def test_translated_headings_change_no_file_that_is_readable_without_them():
 
 
 @pytest.mark.parametrize(
-    ("saved_as", "language", "encoding", "text", "is_doubtful"),
+    ("text", "saved_as", "language", "encoding", "letters"),
     [
-        ("gbk", "zh-cn", None, "图片", True),
-        ("gbk", "en", None, "ͼƬ", True),
-        ("gbk", "en", "gbk", "图片", False),
-        ("utf-8", "zh-cn", None, "图片", False),
-        ("utf-8", "zh-cn", "gbk", "图片", False),
+        ("Zwrot towarów. Wysyłka trwa pięć dni.", "cp1250", "en", None, "ó ł ę ć"),
+        ("Возврат в течение 30 дней", "cp1251", "ru", None, "В о з в р а т е ч н и д й"),
+        ("图片", "gbk", "en", "gbk", None),
+        ("Größe", "mac-roman", "en", "mac-roman", None),
+        ("图片 \ufffd", "utf-8", "zh-cn", None, None),
+        ("图片", "utf-16", "zh-cn", None, None),
     ],
 )
-def test_a_code_page_that_is_valid_utf_8(saved_as, language, encoding, text, is_doubtful):
+def test_only_a_detected_encoding_gets_a_warning(text, saved_as, language, encoding, letters):
     warnings = []
-    (row,) = read_rows("title,text\na,图片".encode(saved_as), language, encoding, warnings)
+    (row,) = read_rows(f"title,text\na,{text}".encode(saved_as), language, encoding, warnings)
     assert row.cells["text", ""] == text
-    assert ["图片" in one for one in warnings] == [True] * is_doubtful
+    assert [one.split("'")[1] for one in warnings] == ([letters] if letters else [])
 
 
 def test_a_header_in_another_code_page_is_refused_with_that_cause():
@@ -100,7 +101,7 @@ def test_headings_and_warnings():
         "text zh",
         "title fr",
     ]
-    assert [warning.split("'")[1] for warning in warnings] == ["退货", "ID", "No."]
+    assert [warning.split("'")[1] for warning in warnings] == ["退 货", "ID", "No."]
 
 
 @pytest.mark.parametrize(
@@ -111,7 +112,7 @@ def test_headings_and_warnings():
         (b"title,text,answer", None, "two columns"),
         (b"title,text\na,Hello, you", None, "line 2 has more cells"),
         (b'title,text\na,"open\nb,c', None, "line 2: .*quotes"),
-        ("title,text\na,Возврат".encode("cp1251"), None, "line 2 is not UTF-8"),
+        ("title,text\na,Возврат".encode("cp1251"), "utf-8", "line 2 is not text"),
         (b"title,text", "unicode_escape", "cannot read"),
     ],
 )

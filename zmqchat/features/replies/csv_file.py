@@ -15,9 +15,9 @@ from zmqchat.config import text_file
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.replies.csv_words import translate_words
 from zmqchat.features.replies.language_names import parse_language
-from zmqchat.i18n.catalogues import find_language, matching_tags
-from zmqchat.protocol.codec_choice import UTF_8, choose_codec, describe_doubt
+from zmqchat.i18n.catalogues import find_language
 from zmqchat.protocol.search_text import fold_letters
+from zmqchat.protocol.text_decoding import decode_bytes, find_codec
 
 MAX_CSV_BYTES = 4 * 1024 * 1024
 MAX_CSV_ROWS = 10_000
@@ -51,25 +51,6 @@ _WORD = re.compile(r"[^\W_]+")
 TRANSLATED = ("title", "text", "section")
 _NOT_LANGUAGES = ("id", "no")  # as headings, they usually number the rows
 
-# Excel's plain "CSV" uses the code page of the system's language.
-_WESTERN = "cp1252"
-_CODE_PAGES = {
-    "cp1250": "cs hr hu pl ro sk sl",
-    "cp1251": "bg ru uk",
-    "cp1253": "el",
-    "cp1254": "tr",
-    "cp1255": "he",
-    "cp1256": "ar fa ur",
-    "cp1257": "et lt lv",
-    "cp874": "th",
-    "cp932": "ja",
-    "cp949": "ko",
-    "cp950": "zh-tw zh-hant",
-    "gb18030": "zh",
-}
-_ENCODINGS = re.compile(
-    r"utf-(8|16|32).*|cp\d+|iso8859-.*|mac-.*|gb.*|big5.*|shift_jis|euc_.*|koi8.*"
-)
 _SAVE_AS = 'save it as "CSV UTF-8"'
 
 
@@ -140,44 +121,16 @@ def _error(detail: str, reason: str = "csv_content") -> Refused:
 def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str]) -> str:
     if data.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
         raise _error(f"the file is a workbook or an archive; {_SAVE_AS}", reason="csv_encoding")
-    text = _decode_as(data, encoding) if encoding else _decode_unlabelled(data, language, warnings)
-    if "\0" in text:
-        raise _error(f"the file is not text in a known encoding; {_SAVE_AS}", reason="csv_encoding")
-    return text
-
-
-def _decode_as(data: bytes, encoding: str) -> str:
-    with contextlib.suppress(LookupError, ValueError):
-        if _ENCODINGS.fullmatch(codec := codecs.lookup(encoding[:40]).name):
-            return data.decode(codec if codec.startswith("utf") else choose_codec(data, codec))
-    raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}", reason="csv_encoding")
-
-
-def _decode_unlabelled(data: bytes, language: str, warnings: list[str]) -> str:
-    """The code page of ``language`` serves as the label."""
-    by_tag = {tag: page for page, tags in _CODE_PAGES.items() for tag in tags.split()}
-    page = next(filter(None, map(by_tag.get, matching_tags(language))), _WESTERN)
-    is_legacy = not text_file.has_bom(data) and choose_codec(data, page) != UTF_8
-    if is_legacy and (text := _try_code_page(data, page, warnings)):
-        return text
-    try:
-        text = text_file.decode(data)
-    except ValueError as error:
-        raise _error(str(error), reason="csv_encoding") from None
-    if doubt := describe_doubt(data):
-        warnings.append(f"{doubt}; if that is meant, open the sheet and {_SAVE_AS}")
-    return text
-
-
-def _try_code_page(data: bytes, page: str, warnings: list[str]) -> str:
-    """Return "" if the result is implausible."""
-    text = data.decode(page, "replace")
-    # Another script, or a file that is partly UTF-8.
-    is_garbled = page == _WESTERN and re.search(rb"[\x80-\xff]{4}|\xc3[\x80-\xbf]", data)
-    sample = re.search(r"[\w ]{0,20}[^\0-\x7f][\w ]{0,20}", text)
-    if is_garbled or "\ufffd" in text or sample is None:
-        return ""
-    warnings.append(f"if {sample[0].strip()!r} looks wrong here, open the sheet and {_SAVE_AS}")
+    if encoding and not find_codec(encoding):
+        raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}", "csv_encoding")
+    text = decode_bytes(data, encoding or "", language)
+    is_utf_8 = text.encode() == data.removeprefix(codecs.BOM_UTF8)
+    if damage := re.search("\0" if is_utf_8 else "[\0\ufffd]", text):
+        line = text.count("\n", 0, damage.start()) + 1
+        raise _error(f"line {line} is not text in the file's encoding; {_SAVE_AS}", "csv_encoding")
+    if not (encoding or is_utf_8 or text_file.has_bom(data)):
+        letters = " ".join(dict.fromkeys(re.findall(r"[^\0-\x7f]", text)))[:79]
+        warnings.append(f"if any of {letters!r} looks wrong here, open the sheet and {_SAVE_AS}")
     return text
 
 

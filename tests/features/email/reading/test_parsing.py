@@ -73,9 +73,10 @@ def test_an_address_in_the_name_is_not_the_sender(sender):
         ("Grüße", "utf-8", "unknown-8bit"),
         ("Grüße", "utf-8", "us-ascii"),
         ("Grüße", "utf-8", "iso-8859-1"),
-        ("Grüße", "cp1252", "utf-8"),
+        ("Grüße", "utf-8", "iso-2022-jp"),
+        ("Grüße", "cp850", "IBM850"),
+        ("Где мой заказ? Посылка не пришла.", "cp1251", "us-ascii"),
         ("图片", "gbk", "gb2312"),
-        ("图片", "utf-8", "gb2312"),
         ("Grüße", "utf-7", "unicode-1-1-utf-7"),
         ("我的订单", "gbk", ""),
         ("こんにちは", "iso2022_jp", ""),
@@ -88,7 +89,17 @@ def test_wrong_and_missing_charsets(text, codec, label):
 
 def test_microsofts_additions_to_iso_2022_jp():
     content = part(b"\x1b$B-!$3|b66yu!A\x1b(B 1", "text/plain; charset=iso-2022-jp")
-    assert parse_mail(mail(content)).text == "①こ髙橋﨑〜 1"
+    assert parse_mail(mail(content)).text == "①こ髙橋﨑～ 1"
+
+
+def test_a_short_text_without_a_label_is_read_in_its_content_language():
+    content = part("Şifre".encode("cp1254"), "text/plain", Content_Language="tr-TR")
+    assert parse_mail(mail(content)).text == "Şifre"
+
+
+def test_a_raw_subject_that_is_not_utf_8_like_the_text():
+    raw = "Subject: Grüße\n".encode("cp1252") + mail(part("", "text/plain; charset=utf-8"))
+    assert parse_mail(raw).subject == "Grüße"
 
 
 def test_short_headers_keep_their_label():

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from urllib.parse import quote
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.charsets import decode_text, find_utf_16
+from zmqchat.features.email.reading.charsets import decode_text
 from zmqchat.features.email.reading.embedded_pictures import EMBEDDED_PICTURE
 from zmqchat.features.email.reading.headers import (
     decode_words,
@@ -30,6 +30,7 @@ from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.protocol.file_types import HEADER_BYTES, FileFormat, detect_format
 from zmqchat.protocol.formatted_text import MARK
 from zmqchat.protocol.names import one_line
+from zmqchat.protocol.text_decoding import find_utf_16
 
 _META_CHARSET = re.compile(rb"<meta[^<>]{0,200}charset=[\"']?([\w-]+)", re.IGNORECASE)
 # Other headers are not masked: the digits in ids are no card numbers.
@@ -170,7 +171,7 @@ def read_source(part: Part) -> str:
     charset = part.charset
     if not charset and part.mime == "text/html" and (meta := _META_CHARSET.search(part.content)):
         charset = meta[1].decode()
-    text = decode_text(part.content, charset, is_body=True)
+    text = decode_text(part.content, charset, part.get("content-language"))
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     is_flowed = part.mime == "text/plain" and part.parameters.get("format", "").lower() == "flowed"
     if is_flowed and len(text) <= limits.MAX_BODY_CHARS:

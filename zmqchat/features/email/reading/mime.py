@@ -71,8 +71,8 @@ class Part:
         self.headers.append((name, f" {value}".encode()))
 
     def decode(self, value: bytes, decode: Decoder = decode_text) -> str:
-        """Unfold a header value, and decode raw 8-bit text in it."""
-        charset = "" if value.isascii() else self.charset
+        """Unfold a header value, and decode raw 8-bit text in it, in the body's legacy charset."""
+        charset = "" if value.isascii() or self.charset in ("utf-8", "utf8") else self.charset
         if charset and _has_raw_key(value):
             decode = decode_key
         return decode(value.translate(None, b"\r\n"), charset).strip()

@@ -1,0 +1,57 @@
+"""Bytes become text by their label, or else by the detector."""
+
+import subprocess
+import sys
+
+import pytest
+
+from zmqchat.protocol.text_decoding import decode_bytes
+
+
+@pytest.mark.parametrize(
+    ("text", "codec", "label"),
+    [
+        ("郑伟", "gbk", "gb2312"),  # also valid UTF-8, like the next one
+        ("Её", "cp1251", "windows-1251"),
+        ("Grüße", "utf-8", "latin-1"),
+        ("Grüße", "utf-8-sig", "gbk"),
+        ("Grüße", "utf-16", "utf-8"),
+        ("Grüße", "utf-16-be", "utf-16be"),
+        ("Grüße", "utf-8", "utf-16"),
+        ("Grüße", "utf-32", "utf-32"),
+        ("Grüße", "utf-7", "UTF-7"),
+        ("订单", "hz", "hz-gb-2312"),
+        ("주문", "iso2022_kr", "iso-2022-kr"),
+        ("a\\x41", "ascii", "unicode_escape"),
+        ("<meta charset=koi8-r>Grüße", "utf-8", ""),
+        ("先週注文した商品がまだ届いていません。", "shift_jis", ""),
+        ("", "ascii", ""),
+    ],
+)
+def test_labels(text, codec, label):
+    assert decode_bytes(text.encode(codec), label) == text
+
+
+def test_damage_stays_in_its_place():
+    assert decode_bytes("Grüße €".encode()[:-1], "utf-8") == "Grüße \ufffd"
+    assert decode_bytes("注文".encode("iso2022_jp") + b"\xa0", "iso-2022-jp") == "注文\ufffd"
+
+
+def test_joined_words_of_iso_2022_jp():
+    assert decode_bytes("注".encode("iso2022_jp") + "文".encode("iso2022_jp")) == "注文"
+
+
+@pytest.mark.parametrize(
+    ("text", "codec", "language"),
+    [("Şifre", "cp1254", "tr"), ("退貨", "big5", "zh-TW"), ("退货", "gbk", "zh-cn")],
+)
+def test_the_language_decides_a_short_text(text, codec, language):
+    assert decode_bytes(text.encode(codec), language=language) == text
+
+
+def test_utf_8_and_labelled_texts_need_no_detector():
+    program = (
+        "import sys; from zmqchat.protocol.text_decoding import decode_bytes as decode;"
+        "decode(b'\\xc3\\xbc'); decode(b'\\xfc', 'latin1'); sys.exit('turbohtml' in sys.modules)"
+    )
+    subprocess.run([sys.executable, "-c", program], check=True)
