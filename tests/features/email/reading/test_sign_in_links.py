@@ -101,7 +101,8 @@ def test_a_link_is_found_across_the_windows_of_a_long_text():
 @pytest.mark.parametrize(
     "text",
     [
-        f"https://files.example/?token={jwt.encode({'sub': 'ann', 'file': 7}, jwt.Key.load('k' * 32, 'HS256'))}",
+        "https://files.example/?token="
+        + jwt.encode({"sub": "ann", "file": 7}, jwt.Key.load("k" * 32, "HS256")),
         safe_link("https://shop.example/tents?colour=red#reviews"),
         "https://chat.shop.example/mail and https://chat.shop.example/sign-in#name=ann",
         "100% sure: a=3D, &amp; <b>x</b>",
