@@ -34,7 +34,7 @@ ALLOWED = {
     "it judges a date that an outside party wrote": (
         "features/importing/sources/remote/transport.py",
         "features/importing/sources/tutorial/source.py",
-        "outbound/http_response.py",
+        "outbound/http_messages.py",
     ),
     "certificates are files of this machine, and TLS goes by its clock": (
         "cli/server/setup.py",

@@ -223,7 +223,7 @@ class RunningNode:
         for feature in reversed(FEATURES):
             if feature.stop:
                 await feature.stop(services)
-        services.sso.close()
+        await services.sso.close()
         await services.tasks.finish()
         await services.chat.stop()
         await cluster.peers.unregister()

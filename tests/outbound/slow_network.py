@@ -2,7 +2,7 @@
 
 import asyncio
 
-from zmqchat.outbound import http
+import aiohappyeyeballs
 
 
 class SlowNetwork:
@@ -11,10 +11,10 @@ class SlowNetwork:
     def __init__(self, monkeypatch):
         self.connections = 0
         self.resume = asyncio.Event()
-        self._open_connection = http.open_connection
-        monkeypatch.setattr(http, "open_connection", self._open)
+        self._open_connection = aiohappyeyeballs.start_connection
+        monkeypatch.setattr(aiohappyeyeballs, "start_connection", self._open)
 
-    async def _open(self, *arguments):
+    async def _open(self, **options):
         self.connections += 1
         await self.resume.wait()
-        return await self._open_connection(*arguments)
+        return await self._open_connection(**options)

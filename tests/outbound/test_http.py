@@ -3,20 +3,23 @@
 import asyncio
 import contextlib
 import socket
+import subprocess
+import sys
 
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
-from tornado.iostream import IOStream
 
-from zmqchat.outbound.http import CheckedHttpClient, HttpFailure
-from zmqchat.outbound.multipart import encode_form
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
+from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, Upload
+from zmqchat.outbound.http_session import _Guard
 
 CONTENT = bytes(range(256)) * 1000
 
 
 async def fetch(url, *, internal=True, **options):
-    with contextlib.closing(CheckedHttpClient(internal=internal)) as client:
+    async with CheckedHttpClient(internal=internal) as client:
         return await client.fetch(str(url), timeout_s=600, **options)
 
 
@@ -32,11 +35,11 @@ async def test_upload_and_compressed_response(missing):
         response.enable_compression()
         return response
 
-    form = encode_form({"caption": "毛线\r\n"}, "photo", 'ä "1".png', "image/png", CONTENT)
+    form = Upload({"caption": "毛线\r\n"}, "photo", 'ä "1".png', "image/png", CONTENT)
     size = len(CONTENT) - missing
     async with RawTestServer(echo) as server:
         url = f"{server.make_url('/')}ö 1%2B"
-        response = await fetch(url, body=form.body, headers=form.headers, max_bytes=size)
+        response = await fetch(url, body=form, max_bytes=size)
     assert seen == ["/ö 1+", "毛线\r\n", "ä %221%22.png"]
     assert (response.body, response.is_truncated) == (CONTENT[:size], bool(missing))
 
@@ -85,20 +88,101 @@ async def test_cancelling_a_long_poll_closes_its_connection():
 
 
 async def test_a_cancelled_request_closes_its_connection_at_any_step(monkeypatch):
-    streams = []
+    sockets, create = [], _Guard.create_socket
 
-    def record(*args, **options):
-        streams.append(IOStream(*args, **options))
-        return streams[-1]
+    def record(*args):
+        sockets.append(create(*args))
+        return sockets[-1]
 
-    monkeypatch.setattr("zmqchat.outbound.connections.IOStream", record)
+    monkeypatch.setattr(_Guard, "create_socket", record)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         for steps in range(12):
             request = asyncio.create_task(fetch(f"http://127.0.0.1:{silent.getsockname()[1]}"))
-            while not (streams or request.done()):  # noqa: ASYNC110 - each iteration counts
+            while not (sockets or request.done()):  # noqa: ASYNC110 - each iteration counts
                 await asyncio.sleep(0)
             for _ in range(steps):
                 await asyncio.sleep(0)
             request.cancel()
             await asyncio.wait([request])
-            assert streams.pop().closed(), f"cancelled after {steps} event-loop iterations"
+            await until("a closed socket", lambda: sockets[0].fileno() < 0, lambda s=steps: s)
+            sockets.clear()
+
+
+def resolve_to(monkeypatch, *ports):
+    found = [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port)) for port in ports]
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: found)
+
+
+async def greet(request):
+    return web.Response(text=f"{request.host} {request.raw_path}")
+
+
+async def test_a_silent_address_is_overtaken(monkeypatch):
+    async with RawTestServer(greet) as server:
+        with (
+            socket.create_server(("127.0.0.1", 0), backlog=0) as full,
+            socket.create_connection(full.getsockname()),
+        ):
+            resolve_to(monkeypatch, full.getsockname()[1], server.port)
+            response = await fetch("http://müller.example/a%2Fb%7E/../ö?c=%3A+d#e")
+    assert response.body == b"xn--mller-kva.example /a%2Fb%7E/../%C3%B6?c=%3A+d"
+
+
+@pytest.mark.parametrize("host", ["127.0.0.1", "[::ffff:127.0.0.1]", "crm.example", "0x7f.1"])
+async def test_internal_addresses_are_refused_in_any_form(monkeypatch, host):
+    async with RawTestServer(greet) as server:
+        resolve_to(monkeypatch, server.port)
+        with pytest.raises(HttpFailure, match="is not public") as caught:
+            await fetch(f"http://{host}:{server.port}/", internal=False)
+    assert caught.value.is_not_public
+
+
+async def test_only_the_given_credentials_are_sent(monkeypatch, tmp_path):
+    seen = []
+
+    async def redirect(request):
+        seen.append([request.headers.get(name) for name in ("Authorization", "Cookie")])
+        return web.Response(status=302, headers={"Location": "/b", "Set-Cookie": "a=b"})
+
+    (tmp_path / "netrc").write_text("default login me password secret")
+    monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    async with RawTestServer(redirect) as server, CheckedHttpClient(internal=True) as client:
+        resolve_to(monkeypatch, server.port)
+        for user in ("a:b@", ""):
+            assert (await client.fetch(f"http://{user}crm.example/")).status == 302
+    assert seen == [["Basic YTpi", None], [None, None]]
+
+
+# The import pauses until the event loop resumes it, so a loop that waits for it never ends.
+FIRST_REQUESTS = """
+import asyncio, sys, threading
+from zmqchat.outbound.http import CheckedHttpClient
+
+paused, resumed = threading.Event(), threading.Event()
+
+def pause(event, args):
+    if event == "import" and args[0] == "aiohttp.client":
+        paused.set()
+        resumed.wait()
+
+async def probe():
+    async with CheckedHttpClient(internal=False) as client:
+        return (await client.probe("no URL")).ok
+
+async def main():
+    await CheckedHttpClient(internal=False).close()
+    print({"aiohttp", "yarl", "multidict"} & set(sys.modules))
+    first = asyncio.create_task(probe())
+    await asyncio.to_thread(paused.wait)
+    asyncio.get_running_loop().call_soon(resumed.set)
+    print(await probe(), await first)
+
+sys.addaudithook(pause)
+asyncio.run(main())
+"""
+
+
+@pytest.mark.long
+def test_only_a_request_imports_aiohttp_and_the_event_loop_runs_meanwhile():
+    output = subprocess.check_output([sys.executable, "-c", FIRST_REQUESTS], timeout=PATIENCE_S)
+    assert output == b"set()\nFalse False\n"

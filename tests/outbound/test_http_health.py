@@ -58,7 +58,7 @@ async def test_a_probe_verifies_the_certificate_within_a_time_limit(tmp_path, mo
     with socket.create_server(("127.0.0.1", 0)) as silent:
         result = await client.probe(f"https://127.0.0.1:{silent.getsockname()[1]}")
     assert result.response.startswith("timeout while connecting")
-    client.close()
+    await client.close()
 
 
 async def test_a_receiver_that_fails_now_and_then_does_not_fill_the_log(tmp_path, caplog):

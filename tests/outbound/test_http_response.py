@@ -1,10 +1,16 @@
-"""Parsing responses of unusual and broken servers, in one piece and byte by byte."""
+"""Responses of unusual and broken servers."""
 
+import asyncio
+import contextlib
 import gzip
+import time
+import tracemalloc
+import zlib
 
 import pytest
 
-from zmqchat.outbound.http_response import ResponseParser
+from zmqchat.outbound.http import CheckedHttpClient, HttpFailure
+from zmqchat.outbound.http_messages import parse_retry_after
 
 OK = b"HTTP/1.1 200 OK\r\n"
 HELLO = b"Content-Length: 5\r\n\r\nhello"
@@ -15,16 +21,16 @@ def compressed(body):
     return OK + b"Content-Encoding: gzip\r\nContent-Length: %d\r\n\r\n" % len(body) + body
 
 
-@pytest.fixture(params=[1, 2**16])
-def parse(request):
-    def parse(data, max_bytes=100):
-        parser = ResponseParser(max_bytes)
-        for start in range(0, len(data), request.param):
-            if not parser.is_finished:
-                parser.feed(data[start : start + request.param])
-        return parser
+async def receive(data, max_bytes=100):
+    async def respond(reader, writer):
+        with contextlib.closing(writer):
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(data)
 
-    return parse
+    server = await asyncio.start_server(respond, "127.0.0.1")
+    async with server, CheckedHttpClient(internal=True) as client:
+        url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        return await client.fetch(url, max_bytes=max_bytes)
 
 
 @pytest.mark.parametrize(
@@ -38,27 +44,26 @@ def parse(request):
         pytest.param(compressed(gzip.compress(b"hello")), id="gzip"),
         pytest.param(compressed(b"".join(map(gzip.compress, (b"he", b"", b"llo")))), id="members"),
         pytest.param(compressed(gzip.compress(b"hello") + bytes(3)), id="padded gzip"),
+        pytest.param(OK + b"\r\nhello", id="no length"),
+        pytest.param(OK + b"Content-Encoding: UTF-8\r\n" + HELLO, id="no coding"),
     ],
 )
-def test_valid_responses(parse, data):
-    parser = parse(data)
-    assert parser.is_reusable
-    status, headers, body, is_truncated = parser.take_response()
+async def test_valid_responses(data):
+    status, headers, body, is_truncated = await receive(data)
     assert (status, body, is_truncated) == (200, b"hello", False)
     assert "link" not in headers
 
 
-def test_a_body_without_a_length_ends_with_the_connection(parse):
-    parser = parse(OK + b"\r\nhello")
-    assert parser.ends_with_connection
-    assert parser.take_response().body == b"hello"
-    assert not any(parse(cut).ends_with_connection for cut in (OK, CHUNKED, OK + HELLO[:-1]))
-    assert parse(b"HTTP/1.1 204 No Content\r\n\r\n").is_reusable
-
-
-@pytest.mark.parametrize(("size", "members"), [(10**6, 1), (50, 5)])
-def test_a_compressed_body_is_unpacked_only_up_to_the_limit(parse, size, members):
-    response = parse(compressed(gzip.compress(bytes(size)) * members)).take_response()
+@pytest.mark.parametrize(("size", "members"), [(10**6, 50), (50, 5)])
+async def test_a_compressed_body_is_unpacked_only_up_to_the_limit(size, members):
+    data = compressed(gzip.compress(bytes(size)) * members)
+    await receive(OK + HELLO)  # imports aiohttp
+    tracemalloc.start()
+    try:
+        response = await receive(data)
+        assert tracemalloc.get_traced_memory()[1] < 10**7
+    finally:
+        tracemalloc.stop()
     assert (response.body, response.is_truncated) == (bytes(100), True)
 
 
@@ -66,19 +71,46 @@ def test_a_compressed_body_is_unpacked_only_up_to_the_limit(parse, size, members
     "data",
     [
         pytest.param(OK + b"A: b\r\n" * 20_000, id="endless headers"),
-        pytest.param(b"HTTP/1.1 100 Continue\r\n\r\n" * 5000, id="endless interim responses"),
         pytest.param(CHUNKED + b"hello\r\n", id="no chunk size"),
         pytest.param(compressed(b"hello"), id="not compressed"),
         pytest.param(compressed(gzip.compress(b"hello")[:-4]), id="cut gzip"),
         pytest.param(compressed((gzip.compress(b"hello") * 2)[:-4]), id="cut second member"),
     ],
 )
-def test_malformed_responses(parse, data):
-    with pytest.raises(OSError, match="malformed"):
-        parse(data)
+async def test_malformed_responses(data):
+    with pytest.raises(HttpFailure, match="malformed"):
+        await receive(data)
 
 
-def test_the_status_is_enough_if_no_body_is_wanted(parse):
-    parser = parse(OK + b"Content-Length: 5\r\n" + HELLO, max_bytes=0)
-    assert (parser.is_finished, parser.is_reusable) == (True, False)
-    assert parser.take_response().status == 200
+@pytest.mark.parametrize(
+    "data",
+    [OK, OK + HELLO[:-1], CHUNKED + b"2\r\nhe\r\n", b"HTTP/1.1 100 Continue\r\n\r\n" * 50],
+    ids=["head", "length", "chunks", "interim"],
+)
+async def test_a_response_that_is_cut_off_is_a_failure(data):
+    with pytest.raises(HttpFailure, match="closed"):
+        await receive(data)
+
+
+async def test_another_coding_is_refused():
+    with pytest.raises(HttpFailure, match="Content-Encoding"):
+        await receive(compressed(zlib.compress(b"hello")).replace(b"gzip", b"deflate"))
+
+
+@pytest.mark.parametrize("data", [CHUNKED, OK + HELLO[:-1], compressed(b"hello")])
+async def test_the_status_is_enough_if_no_body_is_wanted(data):
+    assert (await receive(data, max_bytes=0)).status == 200
+
+
+async def test_headers_are_utf_8():
+    response = await receive(OK + "Location: /ö\r\n".encode() + b"A: \xe4\r\n" + HELLO)
+    assert (response.headers["location"], response.headers["a"]) == ("/ö", "\ufffd")
+
+
+def test_a_date_without_a_zone_is_in_utc(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "PST8")
+        time.tzset()
+        delay_s = parse_retry_after("Thu Jan  1 00:02:00 1970", 0)
+    time.tzset()
+    assert delay_s == 120

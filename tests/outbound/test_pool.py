@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.certificates import make_authority
 from tests.support.client import until
-from zmqchat.outbound import http, http_connection, pool
+from zmqchat.outbound import http, http_connector, http_session
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, Payload
 
 pytestmark = pytest.mark.usefixtures("loop_factory")
@@ -23,11 +23,11 @@ TIMED_OUT = b"HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n"
 
 @pytest.fixture(autouse=True)
 def _long_intervals(monkeypatch):
-    for name in ("MAX_IDLE_S", "UNREPEATABLE_MAX_IDLE_S", "CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
+    for name in ("UNREPEATABLE_MAX_IDLE_S", "CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
         monkeypatch.setattr(http, name, 600)
-    monkeypatch.setattr(pool, "MAX_IDLE_S", 600)
-    monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 600)
-    monkeypatch.setattr(http_connection, "DRAIN_TIMEOUT_S", 600)
+    monkeypatch.setattr(http_connector, "MAX_IDLE_S", 600)
+    monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 600)
+    monkeypatch.setattr(http_session, "DRAIN_TIMEOUT_S", 600)
 
 
 class ScriptedServer:
@@ -68,7 +68,7 @@ async def serving(*responses, tls=None):
     async with listener:
         port = listener.sockets[0].getsockname()[1]
         server.url = f"{'https' if tls else 'http'}://127.0.0.1:{port}/"
-        with contextlib.closing(CheckedHttpClient(internal=True)) as client:
+        async with CheckedHttpClient(internal=True) as client:
             yield server, client
         await server.until_open(0)
 
@@ -121,8 +121,8 @@ async def test_a_closed_connection_is_detected_before_the_event_loop_runs(tls):
         await client.fetch(server.url)
         with server.writers[0].get_extra_info("socket").dup() as accepted:
             accepted.shutdown(socket.SHUT_WR)
-        (idle,) = client._pool._idle
-        select.select([idle._transport.get_extra_info("socket")], [], [])
+        (idle,) = client._session._direct.connector._idle
+        select.select([idle.transport.get_extra_info("socket")], [], [])
         await client.fetch(server.url, body=b"")
     assert server.requests == [0, 1]
 
@@ -133,7 +133,7 @@ async def test_a_closed_connection_is_detected_before_the_event_loop_runs(tls):
         pytest.param(OK.replace(b"1.1", b"1.0"), id="old"),
         pytest.param(OK.replace(b"OK", b"OK\r\nConnection: Close"), id="closing"),
         pytest.param(OK + TIMED_OUT, id="unrequested"),
-        pytest.param(HEAD % 70_000 + bytes(70_000), id="long"),
+        pytest.param(HEAD % 2**22 + bytes(2**22), id="long"),
     ],
 )
 async def test_responses_that_end_a_connection(response):
@@ -144,18 +144,18 @@ async def test_responses_that_end_a_connection(response):
 
 
 async def test_an_unwanted_body_that_stalls_is_no_failure(monkeypatch):
-    monkeypatch.setattr(http_connection, "DRAIN_TIMEOUT_S", 0.01)
+    monkeypatch.setattr(http_session, "DRAIN_TIMEOUT_S", 0.01)
     async with serving(OK[:-1]) as (server, client):
         assert (await client.request(server.url, b"", {}, 0)).ok
         await server.until_open(0)
 
 
 async def test_a_server_that_serves_one_connection_at_a_time(monkeypatch):
-    monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 0.01)
+    monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 0.01)
     async with serving() as (server, client):
         server.slots = asyncio.Semaphore(1)
         await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
-        monkeypatch.setattr(pool, "OVERDUE_AFTER_S", 600)
+        monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 600)
         for _ in range(2):
             await client.fetch(server.url)
     assert server.requests[:3] == [0, 1, 2]
@@ -168,8 +168,9 @@ async def test_a_body_that_ends_with_its_connection(tls):
         assert (await client.fetch(server.url, body=b"\r\n\r\n")).body == b"all"
 
 
-async def test_a_download_that_is_reset_is_incomplete():
-    async with serving(b"HTTP/1.0 200 OK\r\n\r\nhalf") as (server, client):
+@pytest.mark.parametrize("size", [4, 2**20])
+async def test_a_download_that_is_reset_is_incomplete(tls, size):
+    async with serving(b"HTTP/1.0 200 OK\r\n\r\n" + bytes(size), tls=tls) as (server, client):
         download = asyncio.create_task(client.fetch(server.url))
         await until("a request", lambda: server.requests, lambda: None)
         no_linger = (socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -195,27 +196,55 @@ async def test_a_connection_serves_only_its_origin_and_its_client():
     async with serving() as (server, client), serving() as (other, _):
         for url in (server.url, other.url, server.url):
             await client.fetch(url)
-        strict = CheckedHttpClient(internal=False)
-        with contextlib.closing(strict), pytest.raises(HttpFailure, match="not public"):
-            await strict.fetch(server.url)
-        client.close()
+        async with CheckedHttpClient(internal=False) as strict:
+            with pytest.raises(HttpFailure, match="not public"):
+                await strict.fetch(server.url)
+        await client.close()
     assert (server.requests, other.requests) == ([0, 0], [0])
 
 
 @pytest.mark.parametrize(
     ("limit", "value", "kept"),
-    [("MAX_IDLE_CONNECTIONS", 2, 2), ("MAX_IDLE_S", 0.01, 0), ("MAX_AGE_S", 0, 0)],
+    [("MAX_IDLE_CONNECTIONS", 2, 2), ("MAX_IDLE_S", 0.01, 0)],
 )
 async def test_limits(monkeypatch, limit, value, kept):
-    monkeypatch.setattr(pool, limit, value)
+    monkeypatch.setattr(http_connector, limit, value)
     async with serving() as (server, client):
         await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
         await server.until_open(kept)
 
 
+async def test_an_old_connection_is_replaced(monkeypatch):
+    monkeypatch.setattr(http_connector, "MAX_AGE_S", 0)
+    async with serving() as (server, client):
+        for _ in range(2):
+            await client.fetch(server.url)
+        await server.until_open(1)
+    assert server.requests == [0, 1]
+
+
+async def test_a_late_unwanted_body_keeps_its_connection():
+    async with serving(OK[:-2]) as (server, client):
+        first = asyncio.create_task(client.request(server.url, b"", {}, 0))
+        await until("a request", lambda: server.requests, lambda: None)
+        server.writers[0].write(b"ok")
+        assert (await first).ok
+        await client.fetch(server.url)
+    assert server.requests == [0, 0]
+
+
+@pytest.mark.parametrize("method", ["PUT", "DELETE"])
+async def test_aiohttp_repeats_no_request(method):
+    async with serving(OK, None) as (server, client):
+        await client.fetch(server.url)
+        with pytest.raises(HttpFailure):
+            await client.fetch(server.url, body=b"", method=method)
+    assert server.requests == [0, 0]
+
+
 async def test_a_request_that_outlasts_its_client_closes_its_connection():
     async def build():
-        client.close()
+        await client.close()
         return Payload(None, {})
 
     async with serving() as (server, client):

@@ -53,7 +53,7 @@ async def proxied(folder, monkeypatch):
 
         async def post(host, *, internal=False, user="", **keys):
             settings = OutgoingProxy(proxy.url.replace("//", f"//{user}"), **keys)
-            with contextlib.closing(CheckedHttpClient(internal=internal, proxy=settings)) as client:
+            async with CheckedHttpClient(internal=internal, proxy=settings) as client:
                 return await client.request(f"https://{host}:{proxy.port}/hook", b"{}", {}, 200)
 
         yield proxy, hook, post
@@ -70,6 +70,24 @@ async def test_the_proxy_gets_the_checked_addresses(tmp_path, monkeypatch):
     (received,) = hook.posts
     assert received.headers["Host"] == f"crm.example:{proxy.port}"
     assert "Proxy-Authorization" not in received.headers
+
+
+async def test_plain_http_is_tunnelled_too(tmp_path, monkeypatch):
+    monkeypatch.setenv("ZMQCHAT_PROXY_PASSWORD", "secret")
+    hook = Hook(tmp_path)
+    async with Proxy(urlsplit(hook.url).port).serving() as proxy, hook.serving():
+        url, proxy.statuses = f"http://crm.example:{proxy.port}/hook", [503, 200, 200, 407, None]
+        settings = OutgoingProxy(proxy.url.replace("//", "//me@"))
+        async with CheckedHttpClient(internal=False, proxy=settings) as client:
+            results = [await client.request(url, b"{}", {}, 200) for _ in range(4)]
+    assert [result.ok for result in results] == [True, True, False, False]
+    assert "ZMQCHAT_PROXY_PASSWORD" in results[2].response
+    assert "sent no HTTP response" in results[3].response
+    assert all(result.unreachable for result in results[2:])
+    assert proxy.requests[1].startswith(f"CONNECT 127.9.0.2:{proxy.port} ")
+    assert base64.b64encode(b"me:secret").decode() in proxy.requests[1]
+    assert [post.headers["Host"] for post in hook.posts] == [f"crm.example:{proxy.port}"] * 2
+    assert "Proxy-Authorization" not in hook.posts[0].headers
 
 
 @pytest.mark.parametrize("by_name", [False, True])
@@ -111,7 +129,7 @@ async def test_a_failing_proxy_is_the_cause(tmp_path, monkeypatch, status, cause
 
 async def test_a_failure_mentions_the_unused_variable(monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:1")
-    with contextlib.closing(CheckedHttpClient(internal=False)) as client:
+    async with CheckedHttpClient(internal=False) as client:
         assert "set outgoing_proxy.url" in (await client.probe("https://x.example/")).response
 
 

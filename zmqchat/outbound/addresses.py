@@ -10,7 +10,9 @@ import asyncio
 import concurrent.futures
 import functools
 import ipaddress
+import os
 import socket
+import ssl
 from typing import Any
 
 from tornado.netutil import Resolver
@@ -19,10 +21,15 @@ from zmqchat.tasks import retrieve_exception
 from zmqchat.timeouts import scaled
 
 RESOLVE_TIMEOUT_S = scaled(4.0)
+CLOSED = "the connection was closed"
 
 
 class NotPublicError(OSError):
     """A host has only internal addresses."""
+
+    def __init__(self, host: str, resolved: str = "") -> None:
+        note = "" if resolved in ("", host) else f" is {resolved}, which"
+        super().__init__(f"{host}{note} is not public; allow it with internal: true in nodes.yaml")
 
 
 class CheckedResolver(Resolver):
@@ -60,11 +67,7 @@ class CheckedResolver(Resolver):
         addresses = [(entry[0], entry[4]) for entry in results]
         allowed = [entry for entry in addresses if self._allows_internal or is_public(entry[1][0])]
         if not allowed:
-            resolved = ", ".join(sorted({address[0] for _, address in addresses}))
-            resolution_note = "" if resolved == host else f" is {resolved}, which"
-            raise NotPublicError(
-                f"{host}{resolution_note} is not public; allow it with internal: true in nodes.yaml"
-            )
+            raise NotPublicError(host, ", ".join(sorted({entry[1][0] for entry in addresses})))
         return allowed
 
     def close(self) -> None:
@@ -88,3 +91,15 @@ def is_public(address: str) -> bool:
         if embedded_ipv4 is not None:
             return is_public(str(embedded_ipv4))
     return ip.is_global and not ip.is_multicast
+
+
+def describe(error: BaseException) -> str:
+    """Return the cause of a network error."""
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"invalid certificate: {error.verify_message}"
+    if isinstance(error, OSError) and not isinstance(error, ssl.SSLError | socket.gaierror):
+        if error.errno:  # asyncio's text for a failed connection names only the address
+            return os.strerror(error.errno)
+        if isinstance(error, ConnectionError) and not error.args:
+            return CLOSED
+    return getattr(error, "strerror", None) or str(error) or type(error).__name__

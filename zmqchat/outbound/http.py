@@ -1,6 +1,7 @@
 """Sends HTTP requests to URLs that users have entered, with protection against SSRF.
 
-The IP address of each connection is checked; see `addresses`. Redirects are not followed.
+The IP address of each connection is checked; see `addresses`. Redirects are not followed,
+no cookies are kept, and neither proxy variables nor .netrc are read.
 
 Connections are reused, and a server may close one just as a request arrives. A *repeatable* request
 is then sent again on a new connection. Any other is never sent twice, so it avoids connections that
@@ -10,33 +11,29 @@ have been idle for long enough to time out.
 from __future__ import annotations
 
 import asyncio
+import importlib
+import math
 import os
-import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from http.client import responses
-from typing import Self
-from urllib.parse import urlsplit
+from typing import TYPE_CHECKING, Self
 
 from zmqchat.config import OutgoingProxy
-from zmqchat.config.formats import Address
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
-from zmqchat.outbound.connections import describe, open_connection
-from zmqchat.outbound.http_connection import HttpConnection
-from zmqchat.outbound.http_request import Payload, encode_request
-from zmqchat.outbound.http_response import HttpResponse
-from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool
+from zmqchat.outbound.addresses import NotPublicError, describe
+from zmqchat.outbound.http_messages import HttpResponse, Payload, Upload
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
-from zmqchat.outgoing_tls import get_tls_context
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted
 from zmqchat.timeouts import scaled
 
-__all__ = ["CheckedHttpClient", "HttpFailure", "HttpResponse", "Payload"]
+if TYPE_CHECKING:
+    from zmqchat.outbound.http_session import HttpSession
+
+__all__ = ["CheckedHttpClient", "HttpFailure", "HttpResponse", "Payload", "Upload"]
 
 CONNECT_TIMEOUT_S = scaled(5.0)
 REQUEST_TIMEOUT_S = scaled(10.0)  # includes the time to connect
 UNREPEATABLE_MAX_IDLE_S = 0.5
-MAX_RESOLVERS = 64  # each has a thread
 MAX_FETCHED_BYTES = 4 * 1024 * 1024
 NO_PROXY = OutgoingProxy()
 
@@ -61,14 +58,15 @@ class CheckedHttpClient:
     def __init__(self, *, internal: bool, proxy: OutgoingProxy = NO_PROXY) -> None:
         self._allows_internal = internal
         self._proxy = proxy
-        self._pool = ConnectionPool()
-        self._resolvers: dict[tuple[str, str], CheckedResolver] = {}  # least recently used first
+        self._session: HttpSession | None = None
+        self._requests = 0  # in progress
+        self._is_closed = False
 
     async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        self.close()
+        await self.close()
 
     async def request(
         self, url: str, body: bytes | None, headers: dict[str, str], max_response_bytes: int
@@ -107,7 +105,7 @@ class CheckedHttpClient:
         self,
         url: str,
         *,
-        body: bytes | None = None,
+        body: bytes | Upload | None = None,
         headers: Mapping[str, str] | None = None,
         method: str = "",
         max_bytes: int = MAX_FETCHED_BYTES,
@@ -131,58 +129,46 @@ class CheckedHttpClient:
         *,
         is_repeatable: bool,
     ) -> HttpResponse:
-        has_left = False
+        if self._session is None:  # aiohttp is slow to import
+            await asyncio.to_thread(importlib.import_module, "zmqchat.outbound.http_session")
+        from zmqchat.outbound.http_connector import Attempt  # noqa: PLC0415
+        from zmqchat.outbound.http_session import HttpSession  # noqa: PLC0415
 
-        async def attempt(connection: HttpConnection) -> HttpResponse:
-            nonlocal has_left
-            has_left = True
-            try:
-                response = await connection.exchange(encode_request(url, await build()), max_bytes)
-            except BaseException:
-                connection.close()
-                raise
-            self._pool.release(origin, connection)
-            return response
-
-        max_idle_s = MAX_IDLE_S if is_repeatable else UNREPEATABLE_MAX_IDLE_S
+        self._session = session = self._session or HttpSession(
+            internal=self._allows_internal, proxy=self._proxy
+        )
+        first = Attempt(build, math.inf if is_repeatable else UNREPEATABLE_MAX_IDLE_S)
+        self._requests += 1
         try:
-            origin = urlsplit(url)[:2]
             async with asyncio.timeout(timeout_s):
-                if reused := self._pool.take(origin, max_idle_s):
-                    try:
-                        return await attempt(reused)
-                    except ConnectionError, ssl.SSLError:
-                        if not is_repeatable:
-                            raise
-                with self._pool.making_room(origin):
-                    return await attempt(await self._connect(url))
+                try:
+                    return await session.exchange(url, first, max_bytes, CONNECT_TIMEOUT_S)
+                except ConnectionError:
+                    if not (is_repeatable and first.is_reused):
+                        raise
+                return await session.exchange(url, Attempt(build, 0), max_bytes, CONNECT_TIMEOUT_S)
         except ObsoleteError, StoreUnavailable:
             raise
         except TimeoutError:
             text = f"timeout: no response within {timeout_s:g} s"
-            raise HttpFailure(text, has_left=has_left) from None
+            raise HttpFailure(text, has_left=first.has_left) from None
         except Exception as error:  # noqa: BLE001 - a server may return anything
-            raise self._to_failure(error, is_connected=has_left) from None
+            raise self._to_failure(error, is_connected=first.has_left) from None
+        finally:
+            self._requests -= 1
+            if self._is_closed:
+                await self.close()
 
     async def probe(self, url: str) -> SendResult:
         """Connect and verify the certificate, without sending a request."""
-        try:
-            (await self._connect(url)).close()
-        except OSError as error:
-            return self._to_failure(error, is_connected=False).to_result()
-        return SendResult(ok=True, status=None, response="connected")
 
-    async def _connect(self, url: str) -> HttpConnection:
-        parts = urlsplit(url)
-        if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise OSError("the URL must start with http:// or https://, and a host")
-        tls = await get_tls_context() if parts.scheme == "https" else None
-        target = Address(parts.hostname, parts.port or (80 if tls is None else 443))
+        async def build() -> Payload:
+            raise ObsoleteError
+
         try:
-            async with asyncio.timeout(CONNECT_TIMEOUT_S):
-                return await open_connection(target, self._get_resolver(url), self._proxy, tls)
-        except TimeoutError:
-            raise OSError(f"timeout while connecting to {target}") from None
+            return await self.send(url, build, is_repeatable=False)
+        except ObsoleteError:
+            return SendResult(ok=True, status=None, response="connected")
 
     def _to_failure(self, error: Exception, *, is_connected: bool) -> HttpFailure:
         if isinstance(error, NotPublicError):
@@ -193,19 +179,9 @@ class CheckedHttpClient:
             text += " (HTTPS_PROXY is not used; set outgoing_proxy.url in nodes.yaml)"
         return HttpFailure(text, has_left=is_connected)
 
-    def _get_resolver(self, url: str) -> CheckedResolver:
-        origin = urlsplit(url)[:2]
-        resolver = self._resolvers.pop(origin, None) or CheckedResolver(
-            internal=self._allows_internal
-        )
-        self._resolvers[origin] = resolver
-        if len(self._resolvers) > MAX_RESOLVERS:
-            self._resolvers.pop(next(iter(self._resolvers))).close()
-        return resolver
-
-    def close(self) -> None:
-        """Free the connections and the resolvers' threads; requests in progress continue."""
-        self._pool.close()
-        for resolver in self._resolvers.values():
-            resolver.close()
-        self._resolvers.clear()
+    async def close(self) -> None:
+        """Free the connections and the resolvers' threads, now or after the last request."""
+        self._is_closed = True
+        if self._session is not None and not self._requests:
+            session, self._session = self._session, None
+            await session.close()

@@ -81,6 +81,12 @@ class Outbound:
         self._mail_server = self.mailer.server
         self._staff_mailer = StaffMailer(settings, self.mailer, store, now_ms)
         self._added_senders: list[Sender[Any, Any]] = []
+        self._http_clients = {
+            internal: CheckedHttpClient(
+                internal=internal, proxy=settings.file_config.outgoing_proxy
+            )
+            for internal in (False, True)
+        }
         # Keyed by receiver name:
         self._webhook_clients: dict[str, WebhookClient] = {}
         self._event_senders: dict[str, EventSender] = {}
@@ -143,6 +149,7 @@ class Outbound:
         await asyncio.gather(self._staff_mailer.stop(), *(sender.stop() for sender in self.senders))
         for client in self._webhook_clients.values():
             client.close()
+        await asyncio.gather(*(http.close() for http in self._http_clients.values()))
 
     def _on_recorded(self, customer: str, recorded: Recorded) -> None:
         self.mailer.on_recorded(customer, recorded)
@@ -163,7 +170,7 @@ class Outbound:
                 receiver.name,
                 webhook,
                 self._store.health,
-                self._settings.file_config.outgoing_proxy,
+                self._http_clients,
                 self._now_ms,
             )
             if client.update(webhook, card.secret):

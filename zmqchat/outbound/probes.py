@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail.oauth import AccessTokens
@@ -41,7 +40,7 @@ async def probe(
 
 async def probe_url(merged: MergedSettings, url: str, *, internal: bool) -> str | None:
     client = CheckedHttpClient(internal=internal, proxy=merged.config.outgoing_proxy)
-    with contextlib.closing(client):
+    async with client:
         result = await client.probe(url)
     return None if result.ok else result.summary
 

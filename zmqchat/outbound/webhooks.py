@@ -5,13 +5,13 @@ from __future__ import annotations
 import secrets
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from http import HTTPStatus
 from urllib.parse import urlsplit
 
 import msgspec
 
-from zmqchat.config import OutgoingProxy, Webhook
+from zmqchat.config import Webhook
 from zmqchat.config.sections.desk import AnswerTargets
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate, Priority
@@ -62,13 +62,13 @@ class WebhookClient:
         receiver: str,
         webhook: Webhook,
         health: HealthRecorder,
-        proxy: OutgoingProxy,
+        clients: Mapping[bool, CheckedHttpClient],
         now_ms: Callable[[], int],
     ) -> None:
         self.gate = Gate(MAX_CONCURRENT)
         self._receiver = receiver
         self._health = health
-        self._proxy = proxy
+        self._clients = clients  # by whether they allow internal addresses
         self._now_ms = now_ms
         self._reporter = Reporter()
         self._attempts: deque[WebhookDelivery] = deque(maxlen=MAX_DELIVERIES)
@@ -79,7 +79,7 @@ class WebhookClient:
         self.paused = webhook.paused or secret is None
         self._webhook = webhook
         self._secret = secret
-        self._client = CheckedHttpClient(internal=webhook.internal, proxy=self._proxy)
+        self._client = self._clients[webhook.internal]
 
     def update(self, webhook: Webhook, secret: bytes | None) -> bool:
         """Use these settings for subsequent requests; return whether they have changed.
@@ -88,7 +88,6 @@ class WebhookClient:
         """
         if (webhook, secret) == (self._webhook, self._secret):
             return False
-        self.close()
         self._configure(webhook, secret)
         return True
 
@@ -161,7 +160,6 @@ class WebhookClient:
     def close(self) -> None:
         """Accept no more events; requests in progress continue."""
         self.paused = True
-        self._client.close()
 
 
 def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:

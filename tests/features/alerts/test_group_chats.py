@@ -47,8 +47,10 @@ async def posting(folder, service, *, alerts=None, **keys):
             alert = Alert(1, NotificationKind.WAITING, NOW_MS, None, customers, total)
             return send_alert(transport, alert, target)
 
-        with contextlib.closing(transport):
+        try:
             yield server, send
+        finally:
+            await transport.close()
 
 
 @pytest.mark.parametrize("service", PATHS)

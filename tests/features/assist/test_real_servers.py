@@ -38,15 +38,15 @@ def real(request):
         yield server
 
 
-@contextlib.contextmanager
-def client_of(server, model=MODEL, key=KEY, **profile):
-    with contextlib.closing(CheckedHttpClient(internal=True)) as http:
+@contextlib.asynccontextmanager
+async def client_of(server, model=MODEL, key=KEY, **profile):
+    async with CheckedHttpClient(internal=True) as http:
         yield CompletionClient(http, server.url, model, key, TIMEOUT_S, EndpointProfile(**profile))
 
 
 async def outcome(server, max_tokens=100, **options):
     """Ask for a `Verdict`, and return "ok" or the reason of the failure."""
-    with client_of(server, json_schema=True, **options) as client:
+    async with client_of(server, json_schema=True, **options) as client:
         try:
             completion = await client.request("Reply in JSON.", QUESTION, max_tokens, Verdict)
             decode_output(completion.checked_text(), Verdict)
@@ -78,8 +78,9 @@ async def test_save_and_test_detects_what_happens_to_a_long_prompt(real, tmp_pat
         async with session(admin) as model:
             assert await reason_of(model.complete("Translate.", "qj" * 350, 1)) == "prompt_too_long"
         assert (await admin.call("/api/assist/status"))["usedToday"] == 1
-    with MockModel(CONTEXT, cuts=isinstance(real, Ollama)) as mock, client_of(mock) as client:
-        await discover(client)
+    with MockModel(CONTEXT, cuts=isinstance(real, Ollama)) as mock:
+        async with client_of(mock) as client:
+            await discover(client)
     assert client.profile == profile
 
 
@@ -115,7 +116,7 @@ async def test_an_error_is_quoted_whether_its_code_is_null_or_a_number(real):
     messages = [{"role": role, "content": text} for role in ("system", "user")]
     error = json.loads((await post(real, model="other", messages=messages)).body)["error"]
     assert error["code"] == either(real, ollama=None, llama_cpp=400)
-    with client_of(real, model="other") as client:
+    async with client_of(real, model="other") as client:
         client.quotes_errors = True
         with pytest.raises(ModelFailure) as raised:
             await client.request(text, text, 1)

@@ -28,14 +28,14 @@ from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.store.db import audit_log
 
 
-@contextlib.contextmanager
-def client_of(mock, path=""):
-    with contextlib.closing(CheckedHttpClient(internal=True)) as http:
+@contextlib.asynccontextmanager
+async def client_of(mock, path=""):
+    async with CheckedHttpClient(internal=True) as http:
         yield CompletionClient(http, mock.url + path, "mock", "", PATIENCE_S)
 
 
 async def profile_of(mock, path=""):
-    with client_of(mock, path) as client:
+    async with client_of(mock, path) as client:
         await discovery.discover(client)
         return client.profile
 
@@ -116,9 +116,10 @@ async def test_prompts_stay_small_without_token_counts():
 
 
 async def test_a_slow_model_keeps_the_size_that_was_verified_in_time():
-    with MockModel() as mock, client_of(mock, "/v1") as client:
-        mock.hang(from_chars=4000)
-        await discovery._measure_context(client, deadline=0)
+    with MockModel() as mock:
+        async with client_of(mock, "/v1") as client:
+            mock.hang(from_chars=4000)
+            await discovery._measure_context(client, deadline=0)
     assert (client.profile.context_tokens, client.profile.overflow) == (450, "slow")
 
 

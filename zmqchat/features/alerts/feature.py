@@ -20,10 +20,16 @@ def _timed_jobs(services: Services) -> list[TimedJob]:
     ]
 
 
+async def _stop(services: Services) -> None:
+    await services.component(AlertDelivery).push.close()
+    await services.component(AlertDelivery).group_chats.close()
+
+
 FEATURE = Feature(
     routes={"Alerts": [api], "Push notifications": [push_api]},
     data=DATA,
     components=lambda services: [AlertDelivery(services)],
     timed_jobs=_timed_jobs,
     tasks=lambda services: [ProblemAlerter(services).task, MonitorHeartbeat(services).task],
+    stop=_stop,
 )

@@ -99,9 +99,9 @@ class GroupChatTransport:
         group_chat = self._find(group_chat_id)
         return group_chat is not None and (await self._post(group_chat, build)).ok
 
-    def close(self) -> None:
-        self._public_client.close()
-        self._internal_client.close()
+    async def close(self) -> None:
+        await self._public_client.close()
+        await self._internal_client.close()
 
     def _find(self, group_chat_id: str) -> GroupChatConfig | None:
         group_chats = self._settings.config.group_chats

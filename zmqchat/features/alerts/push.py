@@ -137,8 +137,8 @@ class PushTransport:
     async def _private_key(self) -> str:
         return await self._store.write(push_key.get_or_create, self._settings.sources.cipher)
 
-    def close(self) -> None:
-        self._client.close()
+    async def close(self) -> None:
+        await self._client.close()
 
 
 def find_contact(sender: str | None, base_url: str) -> str:

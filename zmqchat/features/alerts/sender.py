@@ -38,9 +38,6 @@ class AlertTransport(Protocol):
         A failed delivery is retried until the alert expires, unless `UndeliverableError` is raised.
         """
 
-    def close(self) -> None:
-        """Free its resources, after the last delivery."""
-
 
 class AlertSender(Sender[str, QueuedAlert]):
     """Sends the alerts of one medium.
@@ -154,7 +151,3 @@ class AlertSender(Sender[str, QueuedAlert]):
         if alert is None or self._is_expired(queued) or not self._lease.is_held:
             raise ObsoleteError
         return alert
-
-    async def stop(self) -> None:
-        await super().stop()
-        self._transport.close()

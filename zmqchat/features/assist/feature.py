@@ -7,7 +7,7 @@ from zmqchat.web.rest.services import Services
 
 
 async def _stop(services: Services) -> None:
-    services.component(LanguageModel).close()
+    await services.component(LanguageModel).close()
 
 
 FEATURE = Feature(

@@ -9,7 +9,7 @@ from zmqchat.web.rest.services import Services
 
 
 async def _stop(services: Services) -> None:
-    services.component(ShopClient).close()
+    await services.component(ShopClient).close()
 
 
 FEATURE = Feature(

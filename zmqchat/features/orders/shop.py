@@ -91,8 +91,8 @@ class ShopClient:
             timeout_s=TIMEOUT_S,
         )
 
-    def close(self) -> None:
-        self._http.close()
+    async def close(self) -> None:
+        await self._http.close()
 
 
 def _to_answer(response: HttpResponse) -> ShopAnswer:

@@ -19,8 +19,7 @@ from zmqchat.features.messengers.interface.errors import (
     UnconfirmedError,
 )
 from zmqchat.features.messengers.interface.parts import PartFile
-from zmqchat.outbound.http_request import Payload
-from zmqchat.outbound.multipart import encode_form
+from zmqchat.outbound.http import Payload, Upload
 from zmqchat.protocol.delivery import FailureReason
 
 CALL_TIMEOUT_S = 30.0
@@ -124,7 +123,7 @@ def _encode(call: BotCall) -> Payload:
         for name, value in call.fields.items()
     }
     field = call.method.removeprefix("send").lower()
-    return encode_form(fields, field, file.name, file.content_type, file.content)
+    return Payload(Upload(fields, field, file.name, file.content_type, file.content), {})
 
 
 def _api_error(response: _BotResponse, text: str) -> MessengerError:

@@ -19,7 +19,7 @@ from zmqchat.features.wechat.calls import WeComCall, WeComReply, is_file, json_c
 from zmqchat.features.wechat.failures import REPEATED_MESSAGE_ID, STALE_NOTICE_TOKEN
 from zmqchat.features.wechat.incoming import read_update, sender_of
 from zmqchat.features.wechat.outgoing import CAPABILITIES, media_kind, to_request
-from zmqchat.outbound.multipart import encode_form
+from zmqchat.outbound.http import Payload, Upload
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.delivery import FailureReason
 from zmqchat.timeouts import scaled
@@ -122,7 +122,7 @@ class WeChatMessenger(Messenger):
         return OutsideFile(file.reference, name, content_type, len(response.body), response.body)
 
     async def upload(self, file: PartFile, /) -> str:
-        form = encode_form({}, "media", file.name, file.content_type, file.content)
+        form = Payload(Upload({}, "media", file.name, file.content_type, file.content), {})
         query = (("type", media_kind(file)),)
         call = WeComCall("media/upload", form, query, timeout_s=_FILE_TIMEOUT_S)
         return (await perform(self.context, call)).checked()["media_id"].text

@@ -33,8 +33,7 @@ from zmqchat.features.whatsapp.outgoing import (
     to_request,
     to_template_request,
 )
-from zmqchat.outbound.http_request import Payload
-from zmqchat.outbound.multipart import encode_form
+from zmqchat.outbound.http import Payload, Upload
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.delivery import FailureReason
 
@@ -144,7 +143,7 @@ class WhatsAppMessenger(Messenger):
         if file.content_type.startswith("image/") and len(file.content) > MAX_PICTURE_BYTES:
             raise RejectedError("the picture exceeds 5 MB", FailureReason.TOO_LARGE)
         fields = {"messaging_product": "whatsapp", "type": file.content_type}
-        form = encode_form(fields, "file", file.name, file.content_type, file.content)
+        form = Payload(Upload(fields, "file", file.name, file.content_type, file.content), {})
         return _read_id(await self._post("media", form, _FILE_TIMEOUT_S))
 
     async def send(self, part: AnswerPart) -> str:

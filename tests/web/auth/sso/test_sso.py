@@ -273,4 +273,4 @@ async def test_settings_and_connections_are_checked(tmp_path, provider):
     http = CheckedHttpClient(internal=False)
     with pytest.raises(SsoError, match="is not public"):
         await IdentityProvider(SsoConfig(issuer=internal), None, http, lambda: 0).discover()
-    http.close()
+    await http.close()

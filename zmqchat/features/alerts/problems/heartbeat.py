@@ -59,7 +59,7 @@ class MonitorHeartbeat:
         try:
             result = await client.request(self._url, None, {}, MAX_RESPONSE_BYTES)
         finally:
-            client.close()
+            await client.close()
         if result.reason is NotSent.NOT_PUBLIC:
             return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC)
         # The body may repeat the URL.

@@ -17,7 +17,7 @@ from zmqchat.features.email.accounts.accounts import (
     MailboxCredentials,
 )
 from zmqchat.features.email.mailboxes.problems import MailboxError, MailboxProblem, classify
-from zmqchat.outbound.connections import describe
+from zmqchat.outbound.addresses import describe
 from zmqchat.outbound.mail.smtp import connect_socket
 
 if TYPE_CHECKING:

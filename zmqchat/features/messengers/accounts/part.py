@@ -7,7 +7,7 @@ from zmqchat.web.rest.services import Services
 
 
 async def _stop(services: Services) -> None:
-    services.component(Messengers).close()
+    await services.component(Messengers).close()
 
 
 PART = Feature(

@@ -69,9 +69,9 @@ class Messengers:
         self.kinds[class_.kind.name] = class_
         self._announce_change()
 
-    def close(self) -> None:
-        self._node.public_client.close()
-        self._node.internal_client.close()
+    async def close(self) -> None:
+        await self._node.public_client.close()
+        await self._node.internal_client.close()
 
     # Accounts.
 

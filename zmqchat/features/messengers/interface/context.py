@@ -11,7 +11,7 @@ from zmqchat.config import MessengerConfig, formats
 from zmqchat.features.messengers.interface.errors import OutageError, UnconfirmedError
 from zmqchat.features.messengers.interface.kinds import MessengerKind
 from zmqchat.features.messengers.interface.shared import Create, SharedValues
-from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse
+from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse, Upload
 from zmqchat.timeouts import scaled
 
 MAX_RESPONSE_BYTES = 2**20
@@ -82,7 +82,7 @@ class MessengerContext:
         self,
         url: str,
         *,
-        body: bytes | None = None,
+        body: bytes | Upload | None = None,
         headers: Mapping[str, str] | None = None,
         max_bytes: int = MAX_RESPONSE_BYTES,
         timeout_s: float = TIMEOUT_S,

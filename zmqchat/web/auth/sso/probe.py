@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import time
 
 from zmqchat.outbound.outbound import CheckedHttpClient
@@ -21,7 +20,7 @@ async def probe(merged: MergedSettings) -> str | None:
     Nothing is cached between probes.
     """
     config, proxy = merged.config.sso, merged.config.outgoing_proxy
-    with contextlib.closing(CheckedHttpClient(internal=config.internal, proxy=proxy)) as http:
+    async with CheckedHttpClient(internal=config.internal, proxy=proxy) as http:
         provider = IdentityProvider(config, merged.cards[SSO].secret, http, time.time)
         try:
             async with asyncio.timeout(TIMEOUT_S):

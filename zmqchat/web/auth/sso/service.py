@@ -90,8 +90,8 @@ class SingleSignOn:
         if settings.config.sso.enabled:
             self.check_task.run_soon()  # sessions may have expired while the cluster was down
 
-    def close(self) -> None:
-        self._http.close()
+    async def close(self) -> None:
+        await self._http.close()
 
     async def provider(self, *, testing: bool = False) -> IdentityProvider:
         """Return the provider, or raise `SsoError` if it must not be contacted."""

@@ -51,8 +51,8 @@ class RetryingTransport:
             self._run(asyncio.sleep(delay_s))
 
     def close(self) -> None:
-        self._public.close()
-        self._internal.close()
+        for client in (self._public, self._internal):
+            self._runner.get_loop().run_until_complete(client.close())
         self._runner.close()
 
     def _run[T](self, work: Coroutine[Any, Any, T]) -> T:
