@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 
 import peewee
 import pytest
@@ -42,3 +43,14 @@ async def test_mail_server(port, monkeypatch):
     monkeypatch.setattr(smtp, "CONNECT_TIMEOUT_S", 0.05)
     with pytest.raises(OSError, match=f"port {port}: timeout"):
         await asyncio.wait_for(smtp.connect_socket("127.0.0.1", port, internal=True), PATIENCE_S)
+
+
+async def test_a_silent_address_of_a_mail_server_does_not_hide_the_next(port, monkeypatch):
+    monkeypatch.setattr(smtp, "CONNECT_TIMEOUT_S", 2 * PATIENCE_S)
+    with socket.create_server(("127.0.0.1", 0)) as working:
+        addresses = ("127.0.0.1", port), working.getsockname()
+        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", one) for one in addresses]
+        monkeypatch.setattr(socket, "getaddrinfo", lambda *_: found)
+        connecting = smtp.connect_socket("smtp.shop.example", port, internal=True)
+        with await asyncio.wait_for(connecting, PATIENCE_S) as connection:
+            assert connection.getpeername() == working.getsockname()

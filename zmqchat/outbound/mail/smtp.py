@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from urllib.parse import urlsplit
 
 import aiosmtplib
@@ -27,7 +28,8 @@ from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MAIL, MergedSettings
 from zmqchat.timeouts import scaled
 
-CONNECT_TIMEOUT_S = scaled(10.0)  # applies to each of the server's addresses
+CONNECT_TIMEOUT_S = scaled(10.0)
+NEXT_ADDRESS_DELAY_S = 0.25  # as RFC 8305 recommends
 LOGIN_TIMEOUT_S = 60.0  # for the greeting, TLS and the login together
 # Reply timeouts from RFC 5321, section 4.5.3.2. Shorter timeouts could cause an e-mail to be resent
 # even though it was delivered.
@@ -218,26 +220,20 @@ class MailServer(NamedTuple):
 
 
 async def connect_socket(host: str, port: int, *, internal: bool) -> socket.socket:
-    """Try the host's allowed addresses in order, and return the first connection made."""
+    """Return the first connection to any of the host's allowed addresses."""
+    import aiohappyeyeballs  # noqa: PLC0415 - a node without e-mail does not load it
+
     with contextlib.closing(CheckedResolver(internal=internal)) as resolver:
-        addresses = await resolver.resolve(host, port)
-    reason = ""
-    for family, address in addresses:
-        try:
-            return await _open_socket(family, address)
-        except OSError as error:
-            reason = error.strerror or "timeout"
-    raise OSError(f"cannot connect to {host} on port {port}: {reason}")
-
-
-async def _open_socket(family: int, address: Any) -> socket.socket:
-    with contextlib.ExitStack() as on_failure:
-        connection = on_failure.enter_context(socket.socket(family, socket.SOCK_STREAM))
-        connection.settimeout(0)
+        allowed = await resolver.resolve(host, port)
+    addresses = [(family, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", at) for family, at in allowed]
+    try:
         async with asyncio.timeout(CONNECT_TIMEOUT_S):
-            await asyncio.get_running_loop().sock_connect(connection, address)
-        on_failure.pop_all()
-    return connection
+            return await aiohappyeyeballs.start_connection(
+                addresses, happy_eyeballs_delay=NEXT_ADDRESS_DELAY_S
+            )
+    except OSError as error:
+        reason = os.strerror(error.errno) if error.errno else str(error) or "timeout"
+        raise OSError(f"cannot connect to {host} on port {port}: {reason}") from None
 
 
 async def _add_copies(client: aiosmtplib.SMTP, copies: Sequence[str]) -> dict[str, SendResult]:
