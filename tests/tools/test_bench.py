@@ -237,6 +237,15 @@ def _cpu_ticks(pid: int) -> int:
 
 
 @pytest.mark.usefixtures("mail_servers")
+def test_memory(tmp_path: Path) -> None:
+    figures = _measured(tmp_path, "--only", "memory", "--quick")
+    assert figures["memory_rise"]["fetched_mail_mib"]["median"] > 0  # it starts the parser
+    together = figures["memory_together"]
+    assert together["peak_mib"]["median"] >= together["after_mib"]["median"] > 0
+    assert figures["memory_chat_during"].keys() == figures["memory_chat_alone"].keys()
+
+
+@pytest.mark.usefixtures("mail_servers")
 def test_mail(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "mail", "--quick")
     assert figures["mail_connect"]["enabled_to_first_mail_s"]["median"] > 0

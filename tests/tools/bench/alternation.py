@@ -14,6 +14,7 @@ from tests.tools.bench.builds import PEERS, Build
 from tests.tools.bench.channels import channels
 from tests.tools.bench.importing import importing
 from tests.tools.bench.mail import mail
+from tests.tools.bench.memory import memory
 from tests.tools.bench.moving import moving
 from tests.tools.bench.refill import refill
 from tests.tools.bench.scenarios import PEER_SCENARIOS, SCENARIOS
@@ -23,7 +24,7 @@ from tests.tools.bench.waiting import waiting
 
 # Those that are added here run only if they are named.
 KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
-KNOWN |= {"waiting": waiting, "threads": threads, "moving": moving}
+KNOWN |= {"waiting": waiting, "threads": threads, "moving": moving, "memory": memory}
 KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb, "refill": refill}
 KNOWN |= {"assist": assist, "assist-light": assist_light}
 
