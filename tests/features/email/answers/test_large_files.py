@@ -6,7 +6,10 @@ from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
 from tests.support.client import until
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
+from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail import gateway
+from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.results import ObsoleteError
 from zmqchat.store.messages import file_budget
 from zmqchat.store.messages.file_budget import MAX_HELD_BYTES
 
@@ -98,3 +101,23 @@ async def test_a_chat_mail_waits_too(tmp_path, mail_servers):
             await await_waiting(budget, 1)
         _, mail = await inbox(shop.ann, 2)
         assert [one.get_content() for one in mail.iter_attachments()] == [PLAN]
+
+
+async def test_a_failed_attempt_frees_the_files(tmp_path, mail_servers):
+    """A traceback in a reference cycle may keep the e-mail until the next garbage collection."""
+    mail = OutgoingMail("ann@home.example", b"", files=[memoryview(PLAN)])
+
+    async def build():
+        return mail
+
+    async def withdraw(_mail):
+        raise ObsoleteError
+
+    async with open_shop(tmp_path, mail_servers) as shop:
+        mail = mail._replace(to=shop.ann.address)
+        send = shop.services.outbound.mailer.gateway.for_mailbox("support").send
+        with pytest.raises(ObsoleteError):
+            await send(build, Priority.NORMAL, 0, before_data=withdraw, file_bytes=len(PLAN))
+        assert shop.store.file_budget.held == 0
+    with pytest.raises(ValueError, match="released"):
+        bytes(mail.files[0])
