@@ -52,11 +52,19 @@ export function makePicture({ name }, load, gallery) {
  * @param {Attachment} attachment
  */
 export function updatePicture(button, { file }) {
-  const label = t("files.picture", { name: file.name });
   const hasExpired = button.dataset.picture === "expired";
-  button.setAttribute("aria-label", hasExpired ? `${label} ${t("files.expired")}` : label);
   if (hasExpired) setText(/** @type {HTMLElement} */ (button.lastElementChild), t("files.expired"));
   button.title = file.name;
+  setSpokenName(button);
+}
+
+/**
+ * Name the file, and the reason if the button shows one instead of the picture.
+ * @param {HTMLElement} button
+ */
+function setSpokenName(button) {
+  const name = `${t("files.picture", { name: button.title })} ${button.textContent}`;
+  button.setAttribute("aria-label", name.trim());
 }
 
 class Picture {
@@ -124,8 +132,6 @@ class Picture {
 
   #showExpired() {
     this.#setState("expired", t("files.expired"));
-    const label = this.#button.getAttribute("aria-label");
-    this.#button.setAttribute("aria-label", `${label} ${t("files.expired")}`);
     this.#button.setAttribute("aria-disabled", "true");
   }
 
@@ -142,6 +148,7 @@ class Picture {
   #setState(state, label) {
     this.#button.dataset.picture = state;
     setText(this.#label, label);
+    setSpokenName(this.#button);
   }
 }
 
