@@ -63,6 +63,10 @@ def _shared_package(release: str, cache: Path) -> Path:
 def _extract(release: str, folder: Path, path: str) -> None:
     with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", release, path))) as files:
         files.extractall(folder)
+    if release == V0_3 and (specs := folder / "zmqchat/config/key_specs.py").exists():
+        # Since Python 3.14, `int | None` is a Union too. The next release has this condition.
+        condition = "is Union and get_origin(get_args(value_type)[0]) is Annotated:"
+        specs.write_text(specs.read_text("utf-8").replace("is Union:", condition), "utf-8")
 
 
 def by_release(source: Path, upgraded: Collection[str], **variables: str) -> OwnArgv:
