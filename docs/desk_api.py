@@ -41,10 +41,11 @@ def call(*path: str, body: object = None, **query: object) -> Any:
             with urlopen(request, timeout=TIMEOUT_S) as response:  # noqa: S310
                 return json.load(response)
         except HTTPError as error:
-            if error.headers.get_content_type() != "application/json":  # from a proxy
-                raise
-            if error.code != HTTPStatus.TOO_MANY_REQUESTS:
-                raise RefusalError(json.load(error)) from None
+            with error:
+                if error.headers.get_content_type() != "application/json":  # from a proxy
+                    raise
+                if error.code != HTTPStatus.TOO_MANY_REQUESTS:
+                    raise RefusalError(json.load(error)) from None
             time.sleep(float(error.headers.get("Retry-After", 1)))
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -223,8 +222,10 @@ def test_pages_lose_nothing_while_rate_limited(windows: Windows, tmp_path: Path)
 
     def ask_too_much(url: str) -> None:
         while not refused and time.monotonic() < deadline:
-            with contextlib.suppress(HTTPError):
+            try:
                 urlopen(f"{url}/api/online").close()
+            except HTTPError as refusal:
+                refusal.close()
 
     windows.expect_outage()  # the browser treats it as an outage
     limits = {**NO_LIMITS, "requests_per_address_per_s": 1}
