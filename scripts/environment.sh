@@ -2,7 +2,7 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 PROJECT=$PWD
-CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/zmqchat
+CACHE=${XDG_CACHE_HOME:-~/.cache}/zmqchat
 UNPACKED=$CACHE/debian # the programs that scripts/test unpacks
 PATH=$PATH:$UNPACKED/usr/bin:$UNPACKED/usr/sbin
 VENV=$PROJECT/.venv
@@ -24,7 +24,7 @@ find_python() {
         fi
     done
     fail "needs Python 3.14 or later; python3 is $(python3 --version 2>&1 || echo missing)." \
-        "Set PYTHON to another one."
+        "Set PYTHON to another one, or see \"Python on older systems\" in docs/operators/deploy.md."
 }
 
 # make_venv [EXTRA]: install the project and its pinned dependencies into .venv. Reinstalls only
@@ -35,7 +35,7 @@ make_venv() {
         python=$(find_python) || exit 1
         echo "${0##*/}: creating .venv" >&2
         "$python" -m venv --clear "$VENV" ||
-            fail "could not create .venv; on Debian this needs: apt-get install python3-venv"
+            fail "could not create .venv; on Ubuntu this needs: apt-get install python3-venv"
     fi
     wanted=$(cat constraints.txt setup.cfg pyproject.toml zmqchat/__init__.py && echo "$PROJECT" &&
         "$VENV/bin/python" --version)
@@ -76,7 +76,7 @@ use_node() {
 npm_install() {
     local target=$PROJECT/.venv/${1##*/}
     cmp -s "$1/package-lock.json" "$target/installed" && return
-    mkdir -p "$target" && cp "$1"/package*.json "$target" &&
+    rm -rf "$target" && mkdir -p "$target" && cp "$1"/package*.json "$target" &&
         npm ci --prefix "$target" --loglevel error --ignore-scripts --no-audit --no-fund &&
         cp "$1/package-lock.json" "$target/installed"
 }

@@ -36,7 +36,10 @@ jobs:
         with:
           fetch-depth: 0 # for the upgrade from the last release
           persist-credentials: false
-      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends pebble python3-venv
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends pebble
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: python3 -m venv .venv && .venv/bin/pip install --constraint constraints.txt --editable '.[test]'
       - run: sudo ZMQCHAT_REQUIRE_ALL=1 .venv/bin/python -m pytest --all tests/system/containers

@@ -26,13 +26,15 @@ jobs:
           - { runner: ubuntu-24.04, files: "*", builds-manual: true }
           - { runner: ubuntu-24.04-arm, files: "*aarch64.whl" }
     runs-on: ${{ matrix.runner }}
-    container: python:3.11-bookworm
+    container: python:3.14-bookworm
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get update && apt-get install --yes --no-install-recommends nodejs npm
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: scripts/release --build-only "${GITHUB_REF_NAME#v}" && mv dist/* packages
       - uses: actions/upload-artifact@v7
         with:

@@ -16,13 +16,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container: # scripts/test installs Debian's packages, as root
-      image: python:3.11-bookworm
+      image: python:3.14-bookworm
       options: --init --shm-size 2g # to reap killed processes; for the browsers
     steps:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the compatibility tests run earlier releases
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
