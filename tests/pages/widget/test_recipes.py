@@ -20,12 +20,22 @@ ROOT = Path(__file__).parents[3]
 LIBRARIES = ROOT / ".venv/javascript/node_modules"
 MANUAL = (ROOT / "docs/developers/embed.md").read_text(encoding="utf-8")
 # Only development builds run effects twice in StrictMode.
-REACT = ("react/umd/react.development.js", "react-dom/umd/react-dom.development.js")
+REACT = (
+    "react/cjs/react.development.js",
+    "scheduler/cjs/scheduler.development.js",
+    "react-dom/cjs/react-dom.development.js",
+    "react-dom/cjs/react-dom-client.development.js",
+)
+# React is published only as CommonJS. This stands in for a site's bundler.
+COMMON_JS = """window.modules ??= {};
+    ((exports, require, process) => {%s
+    })(modules["%s"] = {}, (name) => modules[name], { env: {} });
+    window.React = modules.react;"""
 FOCUS_TRAP = ("tabbable/dist/index.umd.js", "focus-trap/dist/focus-trap.umd.js")
 TURBO = ("@hotwired/turbo/dist/turbo.es2017-umd.js",)
 APPEARANCE = re.compile(r"/widget-look\.js")
-RENDER = """(props) => ReactDOM.flushSync(() => {
-    window.app ??= ReactDOM.createRoot(document.querySelector("main"));
+RENDER = """(props) => modules["react-dom"].flushSync(() => {
+    window.app ??= modules["react-dom-client"].createRoot(document.querySelector("main"));
     const chat = props && React.createElement(SupportChat, props);
     app.render(React.createElement(React.StrictMode, null, chat));
 })"""
@@ -74,7 +84,10 @@ class App:
 
     def send_library(self, route):
         path = LIBRARIES / route.request.url.split("/npm/")[1]
-        route.fulfill(body=path.read_bytes(), content_type="text/javascript; charset=utf-8")
+        code = path.read_text(encoding="utf-8")
+        if path.parent.name == "cjs":
+            code = COMMON_JS % (code, path.name.partition(".")[0])
+        route.fulfill(body=code, content_type="text/javascript; charset=utf-8")
 
 
 def test_react(windows, shop):

@@ -42,7 +42,9 @@ const provider = new Provider(`http://127.0.0.1:${server.address().port}`, {
       secretFactory: () => state.secret ?? crypto.randomUUID(),
     },
   },
-  httpOptions: () => ({ signal: AbortSignal.timeout(120_000) }),
+  // The default dispatcher refuses loopback, where the tests' nodes receive their logouts.
+  fetch: (url, { dispatcher, ...options }) =>
+    fetch(url, { ...options, signal: AbortSignal.timeout(120_000) }),
   ttl: { AuthorizationCode: 600 },
   issueRefreshToken: (_context, _client, code) =>
     state.refresh && code.scopes.has("offline_access"),

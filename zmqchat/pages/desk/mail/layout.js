@@ -95,7 +95,7 @@ export class LayoutView {
   *draw(from) {
     const tables = [...this.#layout.tables];
     const pictures = [...this.#layout.pictures];
-    for (let start = from; start <= this.#text.length; ) {
+    for (let start = from; start <= this.#text.length;) {
       const table = tables[0]?.[0] <= start ? tables.shift() : undefined;
       const lineEnd = this.#text.indexOf("\n", start);
       const end = table?.[1] ?? (lineEnd < 0 ? this.#text.length : lineEnd);

@@ -88,7 +88,7 @@ export function cancelScheduled(api, sender, clientId, signal) {
 export async function fetchScheduled(api, sender) {
   /** @type {ScheduledMessage[]} */
   const messages = [];
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const page = await api.get("/api/messages/scheduled", {
       query: { sender, after: messages.at(-1)?.clientId },
     });
