@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import io
+import re
 import time
 import zipfile
 from collections.abc import AsyncIterator, Awaitable, Callable
@@ -25,7 +26,17 @@ FORMAT_VERSION = 1
 AUDIT_ACTION = "export_all"
 SLICE_BYTES = 32 * 1024  # takes about 1 ms to compress, so the event loop stays responsive
 
+_PORTABLE_EXTENSION = re.compile(r"\.[A-Za-z0-9+_-]{1,16}")
 _encode_lines = msgspec.json.Encoder().encode_lines
+
+
+def member_path(file_id: str, name: str) -> str:
+    """Return a path that every system accepts, and that differs from all others in any case.
+
+    Ids are lower-case hex digits, so only the extension could be invalid or too long.
+    """
+    extension = PurePath(name).suffix
+    return f"files/{file_id}{extension if _PORTABLE_EXTENSION.fullmatch(extension) else ''}"
 
 
 class _Pipe(io.BytesIO):
@@ -110,8 +121,7 @@ class ArchiveWriter:
 
     async def _add_file(self, stored: StoredFile) -> int:
         size = 0
-        extension = PurePath(stored.file.name).suffix  # the full name may not be a valid path
-        with self._open(f"files/{stored.file.id}{extension}") as member:
+        with self._open(member_path(stored.file.id, stored.file.name)) as member:
             async for chunk in self._files.read_chunks(stored):
                 await self._append(member, chunk)
                 size += len(chunk)
