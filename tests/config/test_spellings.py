@@ -88,6 +88,7 @@ def test_legacy_encoding_is_accepted_only_in_comments(tmp_path):
         ("cluster:shop", "line 1, column 9: no space after the colon"),
         ("cluster:\u00a0shop", "line 1, column 9: found a no-break space"),
         ("log:\n\tlevel: info", "line 2, column 1: found a tab; indent with spaces"),
+        ("```yaml", "line 1, column 1: found a Markdown fence"),
         ("cluster: “shop”: x", "line 1, column 10: found a typographic quote"),
         ("log: " + "[" * 5_000, "nested more than 20 levels deep"),
     ],

@@ -41,6 +41,7 @@ _TYPOS = (
     ),
     (re.compile(rf"(?:{_KEY}:|^ *)(?P<at>\u3000)"), WIDE_SPACE),
     (re.compile(r"^ *(?P<at>\t)"), "found a tab; indent with spaces"),
+    (re.compile(r"^(?P<at>```)"), "found a Markdown fence; delete the lines with ```"),
     (re.compile(rf"{_KEY}: *(?P<at>[“”„‘’])"), "found a typographic quote; type a plain one"),
     (re.compile(rf"{_KEY}: +(?P<at>{{)\w+}}"), "put a text that starts with { in quotes"),
     (
