@@ -78,6 +78,7 @@ start, and `zmqchat config check` and `zmqchat doctor` list it.
 |---|---|---|
 | `files_days: 030` | 24, an octal number | `30` |
 | `reaction_s: 1:30` | 90, in base 60 | `90` |
+| `mon: 9:00-5:00` | until the next morning; the API refuses it | `9:00-17:00` or `09:00-05:00` |
 | `colour: #2f6b3a` | no value, and a comment | `"#2f6b3a"` |
 | `name: Shop #1` | `Shop`, and a comment | `"Shop #1"` |
 | `name: Shop ＃ old`, or `#` after a full-width space | one text | a plain space and `#` |

@@ -1,4 +1,4 @@
-"""Doubtful words and senders stay valid, and get a warning."""
+"""Doubtful words, senders and hours stay valid, and get a warning."""
 
 from pathlib import Path
 
@@ -26,3 +26,16 @@ def test_the_doctor_names_stored_halves_of_an_entry(run):
     _, number, sender = check_stored_settings(load(Path("nodes.yaml")))
     assert "'1' and '000 euros' are two words" in number.text
     assert "a.de matches all its senders" in sender.text
+
+
+def test_hours_without_pm_keep_their_meaning_in_a_file(run):
+    hours, readings = "support: {hours: {mon: '9:00-5:00'}}", '"9:00-17:00" for the afternoon, or'
+    Path("nodes.yaml").write_text(NODES + hours)
+    checked = run("config", "check")
+    assert checked.code == 0
+    assert any(readings in line and "line 2" in line for line in checked.err)
+
+    Path("nodes.yaml").write_text(NODES)
+    Path("old.yaml").write_text(hours)
+    assert any(readings in line for line in run("settings", "import", "old.yaml").err)
+    assert "mon: 09:00-05:00" in run("settings", "export").out

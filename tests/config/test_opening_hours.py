@@ -8,7 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from zmqchat.config.opening_hours import normalize_hours, open_periods, parse_shifts
+from zmqchat.config.opening_hours import (
+    describe_ambiguity,
+    normalize_hours,
+    open_periods,
+    parse_shifts,
+)
 from zmqchat.config.sections.support import Hours
 
 OFFICE = ["9:00-17:00"] * 5 + ["", ""]
@@ -105,3 +110,30 @@ def test_weekdays_is_default_for_monday_to_friday() -> None:
     assert hours.week == [office, office, "closed", office, "9:00–12:00", "", ""]
     assert parse_shifts(hours.wed) == []
     assert parse_shifts(hours.fri) == parse_shifts("9:00-12:00")
+
+
+@pytest.mark.parametrize(
+    ("text", "afternoon", "morning"),
+    [
+        ("9:00-5:00", "9:00-17:00", "09:00-05:00"),
+        ("09.30 to 5.30", "9:30-17:30", "09:30-05:30"),
+        ("11:00-10:00", "11:00-22:00", "11:00am-10:00am"),
+        ("12:30-11:00", "12:30-23:00", "12:30pm-11:00am"),
+        ("9-12, 1-5", "9:00-12:00, 13:00-17:00", "9:00-12:00, 01:00-05:00"),
+        ("9:00-1:00, 2:00-6:00", "9:00-13:00, 14:00-18:00", "09:00-01:00, 02:00-06:00"),
+    ],
+)
+def test_hours_without_pm_have_two_readings(text, afternoon, morning):
+    assert describe_ambiguity(text).split('"')[1::2] == [afternoon, morning]
+    assert parse_shifts(text) == parse_shifts(morning)
+    assert describe_ambiguity(afternoon) == describe_ambiguity(morning) == ""
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["22:00-6:00", "17:00-6:00", "09:00-05:00", "9am-5am", "9:00pm-5:00", "9:00-0:30", "2:00-6:00",
+     "14:00-18:00, 8:00-11:00", "closed", "9-5", "9:00-5:00, x"],
+)  # fmt: skip
+def test_other_hours_are_not_ambiguous(text):
+    assert describe_ambiguity(text) == ""
+    assert describe_ambiguity(normalize_hours(text)) == ""

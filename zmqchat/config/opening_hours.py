@@ -18,6 +18,7 @@ from zmqchat.config.days_off import expand_days_off
 from zmqchat.protocol.signs import fold_signs
 
 _DAY_MINUTES = 24 * 60
+_NOON = 12 * 60
 LOOKAHEAD_DAYS = 15  # periods are listed for this long, and then up to the next open day
 MAX_LOOKAHEAD_DAYS = 500
 
@@ -35,18 +36,52 @@ class Shift(NamedTuple):
 
 def parse_shifts(text: str) -> list[Shift] | None:
     """Parse shifts such as ``9:00-12:30, 13:30-17:00`` or ``closed``; return None if invalid."""
-    # Existing configurations may have forms that only NFKC reads, such as ㏂.
-    text = fold_signs(unicodedata.normalize("NFKC", text)).strip().lower()
-    if text in ("", "closed"):
-        return []
     shifts = []
-    for part in re.split(r"[,;]|\band\b|&", text):
-        match = _SHIFT.fullmatch(part.strip())
+    for match in _match_shifts(text):
         shift = _make_shift(*match.groups()) if match is not None else None
         if shift is None:
             return None
         shifts.append(shift)
     return shifts
+
+
+def _match_shifts(text: str) -> list[re.Match[str] | None]:
+    # Existing configurations may have forms that only NFKC reads, such as ㏂.
+    text = fold_signs(unicodedata.normalize("NFKC", text)).strip().lower()
+    if text in ("", "closed"):
+        return []
+    return [_SHIFT.fullmatch(part.strip()) for part in re.split(r"[,;]|\band\b|&", text)]
+
+
+def describe_ambiguity(text: str) -> str:
+    """Name both readings of valid hours that may be meant on a twelve-hour clock, or return "".
+
+    >>> describe_ambiguity("9:00-5:00")
+    'write "9:00-17:00" for the afternoon, or "09:00-05:00" for the morning'
+    """
+    readings = _read_twelve_hour_clock(text)
+    if readings == (parse_shifts(text) or []):
+        return ""
+    afternoon, morning = _format_shifts(readings), normalize_hours(text)
+    return f'write "{afternoon}" for the afternoon, or "{morning}" for the morning'
+
+
+def _read_twelve_hour_clock(text: str) -> list[Shift]:
+    """Read ``9:00-5:00`` and ``9:00-12:00, 1:00-5:00`` as a shop would mean them."""
+    readings: list[Shift] = []
+    for (start, end), match in zip(parse_shifts(text) or (), _match_shifts(text), strict=False):
+        start_h, _, start_am_pm, end_h, _, end_am_pm = match.groups() if match else [""] * 6
+        may_end_pm = not end_am_pm and int(end_h[0]) > 0 and int(end_h) < 12
+        may_start_pm = not start_am_pm and len(start_h) == 1 and int(start_h) > 0
+        first = readings[0] if readings else Shift(0, 0)
+        follows_morning = start < first.start <= _NOON and first.end <= start + _NOON
+        if may_end_pm and int(start_h) <= 12 and end > _DAY_MINUTES and end - _NOON > start:
+            readings.append(Shift(start, end - _NOON))
+        elif may_end_pm and may_start_pm and follows_morning and end < _NOON:
+            readings.append(Shift(start + _NOON, end + _NOON))
+        else:
+            readings.append(Shift(start, end))
+    return readings
 
 
 def _make_shift(
@@ -158,12 +193,22 @@ def _to_unix_ms(day: datetime.date, minutes: int, zone: zoneinfo.ZoneInfo) -> in
 
 
 def normalize_hours(text: str) -> str:
+    """Spell valid hours as they are stored: on the 24-hour clock, and without ambiguity."""
     shifts = parse_shifts(text)
     if shifts is None:
         return text
-    return (
-        ", ".join(f"{_format_time(start)}-{_format_time(end)}" for start, end in shifts) or "closed"
-    )
+    return _format_shifts(shifts) or "closed"
+
+
+def _format_shifts(shifts: Sequence[Shift]) -> str:
+    texts = [f"{_format_time(start)}-{_format_time(end)}" for start, end in shifts]
+    for index, reading in enumerate(_read_twelve_hour_clock(", ".join(texts))):
+        if reading != shifts[index]:
+            start, end = (_format_time(minutes).zfill(5) for minutes in shifts[index])
+            if not end.startswith("0"):  # such as 11:00-10:00
+                start, end = start + ("pm" if start.startswith("12") else "am"), f"{end}am"
+            texts[index] = f"{start}-{end}"
+    return ", ".join(texts)
 
 
 def _format_time(minutes: int) -> str:

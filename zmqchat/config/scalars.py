@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, get_args
 
 from zmqchat.config import formats
 from zmqchat.config.key_specs import KeySpec, section_keys
+from zmqchat.config.opening_hours import describe_ambiguity
 from zmqchat.config.schema import Config
 from zmqchat.config.sections import group_chats
 from zmqchat.config.text_file import MAX_FILE_BYTES
@@ -65,7 +66,8 @@ def parse_variable(name: str, text: str, path: str) -> Document:
     if stripped == "null" and key.default is None:
         return Document(None, [])
     if (item := key.item_spec) is None and not key.is_map:
-        return Document(_by_type(stripped, key), [])
+        doubt = _describe_hours(stripped, key)
+        return Document(_by_type(stripped, key), [f"{name}: {doubt}"] if doubt else [])
     if item is not None and not item.is_section and not stripped.startswith(("[", "- ")):
         parts = filter(None, map(str.strip, text.split(",")))
         return Document([_by_type(part, item) for part in parts], [])
@@ -194,6 +196,13 @@ def _describe_surprise(scalar: Scalar, key: KeySpec) -> str | None:
         return f"{format_value(text)} is read as {format_value(value)}"
     elif key.value_format is formats.PAGE_PREFIX and "*" in text:
         return "* is not a wildcard; a rule matches every page that starts with it"
+    return _describe_hours(text, key)
+
+
+def _describe_hours(text: str, key: KeySpec) -> str | None:
+    """Only a warning, since a file or an export with such hours may mean them as they are read."""
+    if key.value_format is formats.SHIFTS and (advice := describe_ambiguity(text)):
+        return f"{format_value(text)} is read on the 24-hour clock; {advice}"
     return None
 
 

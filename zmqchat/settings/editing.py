@@ -106,7 +106,10 @@ def change_all(
 
     ``also`` runs in the same transaction, and receives its time.
     """
-    parsed = {card_id: parse_changes(card_id, values) for card_id, values in raw_values.items()}
+    parsed = {
+        card_id: parse_changes(card_id, values, is_import=True)
+        for card_id, values in raw_values.items()
+    }
     skipped = []
     with edit_transaction(transactions, editor) as edit:
         for card_id, values in parsed.items():

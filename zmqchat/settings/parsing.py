@@ -21,7 +21,7 @@ from zmqchat.config.cards import (
 )
 from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.key_specs import KeySpec
-from zmqchat.config.opening_hours import normalize_hours
+from zmqchat.config.opening_hours import describe_ambiguity, normalize_hours
 from zmqchat.config.values import find_errors, format_value, is_valid, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
@@ -94,11 +94,16 @@ def parse_card_id(section: str, item: str) -> CardId:
 
 
 def parse_changes(
-    card_id: CardId, raw_values: Mapping[str, Any], *, is_strict: bool = False
+    card_id: CardId,
+    raw_values: Mapping[str, Any],
+    *,
+    is_strict: bool = False,
+    is_import: bool = False,
 ) -> Values:
     """Normalize the values, replacing empty values with their defaults.
 
     Raises `Refused` if any value is invalid, or with ``is_strict``, for a word such as 1,000.
+    Hours such as 9:00-5:00 are refused too, except in an import: exports have them for a night.
     """
     keys, parsers = editable_keys(card_id.section), all_sections()[card_id.section].parsers
     values = dict(raw_values)
@@ -106,6 +111,8 @@ def parse_changes(
     for path, value in raw_values.items():
         try:
             if path in keys:
+                if not is_import:
+                    _refuse_ambiguous_hours(value, keys[path])
                 entries = _split_entries(value, keys[path], is_strict=is_strict)
                 values[path] = _parse(entries, keys[path], parsers.get(path))
         except AmbiguousEntryError as error:
@@ -192,6 +199,16 @@ def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any
             for name, text in value.items()
         }
     return normalize(value, key)
+
+
+def _refuse_ambiguous_hours(value: object, key: KeySpec) -> None:
+    is_text = isinstance(value, str) and len(value) <= formats.MAX_TEXT_CHARS
+    if (
+        is_text
+        and key.value_format is formats.SHIFTS
+        and (advice := describe_ambiguity(str(value)))
+    ):
+        raise AmbiguousEntryError(str(value), advice)
 
 
 def _split_entries(value: object, key: KeySpec, *, is_strict: bool) -> object:

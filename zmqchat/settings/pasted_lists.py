@@ -22,7 +22,7 @@ _DOMAIN_AS_NAME = re.compile(r"(?<![^\s,;>])[^\s,;<>@|、،؛]+[ \t]*<[^<>]*>")
 
 
 class AmbiguousEntryError(ValueError):
-    """An entry has two meanings, and the wrong one would route other customers."""
+    """An entry has two meanings, and only its author knows the right one."""
 
     def __init__(self, entry: str, advice: str) -> None:
         super().__init__(advice)

@@ -2,8 +2,7 @@
  * Parses informal opening times, such as "2-6" for 14:00 to 18:00.
  *
  * A time is ambiguous if it could be AM or PM. Such times are resolved only here in the browser,
- * where the user sees the result. The server receives 24-hour times. Times in nodes.yaml, imports
- * and API requests are taken literally.
+ * where the user sees the result. The server receives 24-hour times, and refuses ambiguous ones.
  *
  * @typedef {[start: number, end: number]} Period Minutes since midnight; may end the next day.
  * @typedef {{minutes: number, isAmbiguous: boolean, is24Hour: boolean}} Time
@@ -46,7 +45,7 @@ export function parseDay(text) {
     }
     periods.sort(([left], [right]) => left - right);
   }
-  const hours = periods.map((period) => period.map(format24Hour).join("-")).join(", ");
+  const hours = periods.map(formatPeriod).join(", ");
   return { hours, breaks, isMerged, isOvernight: periods.some(([, end]) => end > DAY) };
 }
 
@@ -79,6 +78,18 @@ export function toDisplayTimes(text, locale) {
 /** @param {string} text */
 export function isRange(text) {
   return RANGE_SEPARATOR.test(foldSigns(text));
+}
+
+/**
+ * Spell a period as the server stores it. "9:00-5:00" would be ambiguous.
+ * @param {Period} period
+ */
+function formatPeriod(period) {
+  const [start, end] = period;
+  const times = period.map(format24Hour);
+  if (start >= NOON + HOUR || end < DAY + HOUR || end >= DAY + NOON) return times.join("-");
+  if (end < DAY + 10 * HOUR) return times.map((time) => time.padStart(5, "0")).join("-");
+  return `${times[0]}${start < NOON ? "am" : "pm"}-${times[1]}am`;
 }
 
 /** @param {number} minutes */
