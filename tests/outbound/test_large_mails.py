@@ -9,7 +9,6 @@ import tracemalloc
 import aiosmtplib
 import pytest
 from aiosmtpd.smtp import SMTP
-from aiosmtplib.protocol import PERIOD_REGEX, normalize_message_line_endings
 from msgspec.structs import replace
 
 from tests.outbound.built_mails import WHOLE, answer, build_and_parse
@@ -35,7 +34,10 @@ def build(*contents):
 def test_dots_and_line_ends_do_not_depend_on_where_pieces_end():
     for letters in itertools.product(b"a.\r\n", repeat=5):
         text = bytes(letters)
-        expected = PERIOD_REGEX.sub(b"..", normalize_message_line_endings(text)) + b".\r\n"
+        lines = text.splitlines()
+        expected = (
+            b"".join(b"." * line.startswith(b".") + line + b"\r\n" for line in lines) + b".\r\n"
+        )
         for first, second in itertools.combinations_with_replacement(range(6), 2):
             pieces = text[:first], text[first:second], text[second:]
             assert b"".join(escape(pieces)) == expected, pieces
