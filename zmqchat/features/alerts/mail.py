@@ -81,9 +81,6 @@ class AlertMailer:
         result = await gateway.send(build, Priority.ALERT, now_ms, SEND_NOW_TIMEOUT_S)
         return result.reply.ok or result.is_unconfirmed or result.rejects_recipient
 
-    def close(self) -> None:
-        """The mailer owns the connections."""
-
     def _find_address(self, alert: Alert, target: str) -> str | None:
         return alert.email if alert.agent else _team_address(self._settings.config, target)
 
