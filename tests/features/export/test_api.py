@@ -1,17 +1,20 @@
 """Downloads of a conversation and of all data."""
 
+import base64
 import io
 import json
+import re
 import zipfile
 from unittest import mock
 
 import pytest
+from tornado.httpclient import AsyncHTTPClient
 from tornado.simple_httpclient import HTTPStreamClosedError
 
-from tests.support.accounts import error_of
+from tests.support.accounts import data_of, error_of
 from tests.web.teams import call, configure, request, start_conversation, two_teams
 from zmqchat.errors import StoreUnavailable
-from zmqchat.features.export import datasets, transcripts
+from zmqchat.features.export import datasets, stream, transcripts
 from zmqchat.store.accounts import accounts
 from zmqchat.store.messages import files
 from zmqchat.web.server.client_stream import ClientStream
@@ -68,6 +71,30 @@ async def test_transcript_is_the_same_in_small_pages(tmp_path, monkeypatch):
         assert [one["seq"] for one in transcript["messages"]] == list(range(1, seq + 1))
         earlier = transcript["earlierTexts"].values()
         assert [one["msg"] for (one,) in earlier] == ["second", "third"]
+
+
+async def test_files_are_embedded_in_pieces_and_never_in_part(tmp_path, monkeypatch):
+    contents = [b"<content> %d\n" % number * 50_000 for number in range(3)]
+    monkeypatch.setattr(stream, "MAX_EMBEDDED_BYTES", 2 * len(contents[0]))
+    async with two_teams(tmp_path) as here:
+        name, headers = here["ben"].user, here["ben"].headers | {"Content-Type": "text/plain"}
+        for content in contents:
+            url = f"{here.url}/api/files/{name}?name=log.txt"
+            upload = AsyncHTTPClient().fetch(url, method="POST", body=content, headers=headers)
+            file = data_of(await upload)
+            await call(here, "ben", "/api/messages", {"msg": "<content>", "file": file["id"]})
+        path = f"/api/conversations/{name}/transcript?format=html"
+        page = (await request(here, "root", path)).body
+        assert re.findall(b'base64,([^"]*)', page) == [*map(base64.b64encode, contents[:2])]
+        assert page.count(b"The file is not included") == 1
+
+        read = files.read_chunk
+        for second_chunk in (lambda *_: None, fail):  # erased meanwhile; unreadable
+            monkeypatch.setattr(
+                files, "read_chunk", lambda *at, other=second_chunk: (other if at[2] else read)(*at)
+            )
+            with pytest.raises(HTTPStreamClosedError):
+                await request(here, "root", path)
 
 
 async def test_archive(tmp_path, monkeypatch):

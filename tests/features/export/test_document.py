@@ -67,9 +67,9 @@ def test_text():
 
 def test_html_escapes_text_and_embeds_files():
     first, second, _ = pages()
-    assert b"&lt;b&gt;Hi" in document().to_html(first, {})
-    assert b'src="data:image/png;base64,YWJj"' in document().to_html(second, {"f": b"abc"})
-    assert b"The file is not included" in document().to_html(second, {})
+    assert b"&lt;b&gt;Hi" in document().to_html(first, ())[0]
+    assert b'src="data:image/png;base64,YWJj"' in b"YWJj".join(document().to_html(second, {"f"}))
+    assert b"The file is not included" in document().to_html(second, ())[0]
 
 
 def test_every_entry_has_a_text():

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import base64
 import collections
 import datetime
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
@@ -24,6 +23,7 @@ from zmqchat.protocol.text_direction import directed_html
 # Control characters and direction overrides, which could disguise who wrote a line.
 _CONTROL_CHARS = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028-\u202e]")
 HTML_END = b"</main>\n</body>\n</html>\n"
+_CONTENT_MARKER = b"<content>"  # no text can contain it, since all text is escaped
 _templates = Loader(str(Path(__file__).parent))
 
 
@@ -82,14 +82,16 @@ class TranscriptDocument:
             t=self._t, title=self._title, summary_lines=self._summary_lines()
         )
 
-    def to_html(self, page: TranscriptPage, contents: Mapping[str, bytes]) -> bytes:
-        """Render HTML. ``contents`` holds the data of the files to embed, keyed by file id."""
-        return _templates.load("document-items.html").generate(
+    def to_html(self, page: TranscriptPage, embedded: Container[str]) -> list[bytes]:
+        """Render HTML, split where the Base64 of each file with an ``embedded`` id belongs."""
+        html: bytes = _templates.load("document-items.html").generate(
             t=self._t,
             items=self._items(page),
             directed_html=directed_html,
-            contents={key: base64.b64encode(content) for key, content in contents.items()},
+            embedded=embedded,
+            content_marker=_CONTENT_MARKER,
         )
+        return html.split(_CONTENT_MARKER)
 
     def _summary_lines(self) -> Iterator[str]:
         t, transcript = self._t, self._transcript

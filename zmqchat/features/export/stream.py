@@ -1,15 +1,18 @@
-"""Produces a transcript in chunks, so that its length does not affect the memory use."""
+"""Produces a transcript in chunks, so that neither its length nor its files take memory."""
 
 from __future__ import annotations
 
+import base64
 from collections.abc import AsyncIterator
 
 import msgspec
 
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.export import transcripts
 from zmqchat.features.export.document import HTML_END, TranscriptDocument
 from zmqchat.features.export.transcripts import Transcript, TranscriptPage
 from zmqchat.store.database import Store
+from zmqchat.store.db.records import StoredFile
 
 MAX_EMBEDDED_BYTES = 20_000_000  # for all files in an HTML transcript
 
@@ -29,14 +32,36 @@ class TranscriptStream:
             yield await self._worker.compute(document.to_text, page)
 
     async def html(self, document: TranscriptDocument) -> AsyncIterator[bytes]:
-        head = document.html_head()  # waits, so that an unreadable file can still be reported
+        head = document.html_head()
         room = MAX_EMBEDDED_BYTES
         async for page in self._pages():
-            contents = await transcripts.read_files(self._files, page.messages, room)
-            room -= sum(map(len, contents.values()))
-            yield head + await self._worker.compute(document.to_html, page, contents)
+            files = await self._worker.read(transcripts.find_files, page.messages, room)
+            room -= sum(stored.file.bytes for stored in files)
+            if head:  # until the response begins, an unreadable file can be named in an error
+                for stored in files:
+                    await self._files.read_chunk(stored, 0)
+            embedded = {stored.file.id for stored in files}
+            first, *others = await self._worker.compute(document.to_html, page, embedded)
+            yield head + first
             head = b""
+            for stored, html in zip(files, others, strict=True):
+                async for chunk in self._encode(stored):
+                    yield chunk
+                yield html
         yield HTML_END
+
+    async def _encode(self, stored: StoredFile) -> AsyncIterator[bytes]:
+        """Yield a file's Base64. Raise `Refused` if it is deleted meanwhile."""
+        rest, size = b"", 0
+        async for chunk in self._files.read_chunks(stored):
+            size += len(chunk)
+            data = rest + chunk
+            end = len(data) - len(data) % 3
+            rest = data[end:]
+            yield base64.b64encode(data[:end])
+        if size != stored.file.bytes:
+            raise Refused(ErrorCode.NO_FILE, "a file was deleted during the download")
+        yield base64.b64encode(rest)
 
     async def json(self) -> AsyncIterator[bytes]:
         yield b"{" + _members(self._transcript) + b',\n  "messages": ['

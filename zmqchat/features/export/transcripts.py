@@ -14,8 +14,8 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
-from zmqchat.store.messages import conversations, customer_profile, earlier_texts
-from zmqchat.store.messages.file_reader import FileReader
+from zmqchat.store.db.records import StoredFile
+from zmqchat.store.messages import conversations, customer_profile, earlier_texts, files
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 
 PAGE_MESSAGES = 50  # each may have 64 KiB, and as much again for each earlier text
@@ -76,15 +76,11 @@ def read_page(
     return TranscriptPage([row.to_message() for row in rows], earlier)
 
 
-async def read_files(
-    files: FileReader, messages: Iterable[Message], max_bytes: int
-) -> dict[str, bytes]:
-    """Return the attached files by id, skipping deleted ones, up to ``max_bytes`` in total."""
-    contents = {}
+def find_files(database: Database, messages: Iterable[Message], max_bytes: int) -> list[StoredFile]:
+    """Return the attached files in order, skipping deleted ones, up to ``max_bytes`` in total."""
+    found = []
     for conversation, file in ((one.conversation, one.file) for one in messages if one.file):
-        if file.bytes > max_bytes:
-            continue
-        if (content := await files.read_whole(conversation, file.id)) is not None:
-            contents[file.id] = content
+        if file.bytes <= max_bytes and (stored := files.find(database, conversation, file.id)):
+            found.append(stored)
             max_bytes -= file.bytes
-    return contents
+    return found
