@@ -30,6 +30,22 @@ def raise_file_limit() -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
+_M_TRIM_THRESHOLD, _M_MMAP_THRESHOLD = -1, -3  # mallopt(3)
+# Above a file's chunk, so that messages and downloads reuse their memory without system calls.
+_LARGE_BLOCK_BYTES = 2**20
+
+
+def return_freed_memory() -> None:
+    """Make glibc return large freed blocks to the system. Other C libraries need no setting.
+
+    By default, freeing a large block raises both thresholds, after which each thread's heap can
+    retain up to 64 MiB.
+    """
+    if mallopt := getattr(ctypes.CDLL(None), "mallopt", None):
+        mallopt(_M_MMAP_THRESHOLD, _LARGE_BLOCK_BYTES)
+        mallopt(_M_TRIM_THRESHOLD, 2 * _LARGE_BLOCK_BYTES)
+
+
 def file_limit() -> int:
     """Return the maximum number of open file descriptors."""
     soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
