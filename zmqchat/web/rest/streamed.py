@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import dataclasses
-import io
 from collections.abc import Mapping
+from pathlib import Path
 from typing import NamedTuple
 
 from tornado.web import stream_request_body
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.store.messages.spooled_bytes import SpooledBytes
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.services import Services
@@ -18,7 +19,7 @@ from zmqchat.web.server.http import MAX_BODY_BYTES, content_length, limit_body
 
 @dataclasses.dataclass
 class HeldBytes:
-    """The size of the bodies that a group of requests is holding in memory."""
+    """The size of the bodies that a group of requests is holding."""
 
     total: int = 0
 
@@ -29,17 +30,18 @@ class BodyLimit(NamedTuple):
     max_bytes: int
     held: HeldBytes
     max_held_bodies: int = 4  # of the maximum size
+    folder: Path | None = None  # for a large body, instead of the memory
 
 
 @stream_request_body
 class StreamedHandler(ApiHandler):
-    """Collects the body in memory. For a large one, declare ``max_body=STREAMED``."""
+    """Collects the body. For a large one, declare ``max_body=STREAMED``."""
 
     def initialize(
         self, services: Services, operations: Mapping[str, Operation] | None = None
     ) -> None:
         super().initialize(services, operations)
-        self._body: io.BytesIO | None = None  # while it is arriving, and there is room
+        self._body: SpooledBytes | None = None  # while it is arriving, and there is room
         self._limit = BodyLimit(0, HeldBytes())
         self._size = 0
 
@@ -54,7 +56,7 @@ class StreamedHandler(ApiHandler):
             return
         self._limit = await self.admit()
         self._check_size(content_length(self.request.headers))
-        self._body = io.BytesIO()
+        self._body = SpooledBytes(self._limit.folder)
 
     def _check_size(self, size: int) -> None:
         max_bytes = self._limit.max_bytes
@@ -67,7 +69,7 @@ class StreamedHandler(ApiHandler):
     def data_received(self, chunk: bytes) -> None:
         if self._body is None:
             return
-        max_bytes, held, max_held_bodies = self._limit
+        max_bytes, held, max_held_bodies, _ = self._limit
         self._body.write(chunk)
         self._size += len(chunk)
         held.total += len(chunk)
@@ -75,11 +77,14 @@ class StreamedHandler(ApiHandler):
             self._release()
 
     def take_body(self) -> bytes:
-        """Return the body, or raise `Refused` if there was no room for it."""
+        return self.take_spooled_body().read()
+
+    def take_spooled_body(self) -> SpooledBytes:
+        """Return the body for the caller to close, or raise `Refused` if there was no room."""
         body, self._body = self._body, None
         if body is None:
             raise Refused(ErrorCode.BUSY, "too many large requests are arriving at once")
-        return body.getvalue()
+        return body
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
@@ -91,4 +96,6 @@ class StreamedHandler(ApiHandler):
 
     def _release(self) -> None:
         self._limit.held.total -= self._size
+        if self._body is not None:
+            self._body.close()
         self._body, self._size = None, 0

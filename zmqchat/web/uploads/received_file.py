@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import sys
+from collections.abc import AsyncIterator
 
 from zmqchat.config import Config
 from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES, get_mail_file_limit
@@ -11,6 +13,7 @@ from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import ProgramRefused, safe_file_name, without_generic_type
 from zmqchat.store.database import Store
+from zmqchat.store.db.records import Upload
 from zmqchat.store.messages import files
 from zmqchat.web.uploads.incoming_file import IncomingFile, too_large_error
 
@@ -58,23 +61,30 @@ async def store_received_file(
         raise too_large_error(len(content), max_bytes)
     allowed = config.files.with_other_types()
     incoming = IncomingFile(without_generic_type(mime), name, allowed, max_bytes)
-    chunks: list[bytes] = []
-    for start in range(0, len(content), _STEP_BYTES):
-        chunks += incoming.feed(content[start : start + _STEP_BYTES])
-        await asyncio.sleep(0)
-    chunks += incoming.finish()
-    if (file_type := incoming.file_type) is None or not chunks:
-        raise Refused(ErrorCode.FILE_TYPE, "the file contains only metadata")
-    upload = await store.write(files.begin_upload, customer, customer)
-    name = safe_file_name(store.mask(name), file_type)
-    file = File(upload.id, name, file_type.mime, incoming.output_bytes)
     limit = store.file_limits.per_conversation or sys.maxsize
     limits = files.FileLimits(limit, 0, lambda _: None)
+    upload: Upload | None = None
+    numbers = itertools.count()
     try:
-        for number, chunk in enumerate(chunks):
-            await store.write_chunk(files.add_chunk, upload, number, chunk, limits)
+        async for chunk in _filter(incoming, content):
+            upload = upload or await store.write(files.begin_upload, customer, customer)
+            await store.write_chunk(files.add_chunk, upload, next(numbers), chunk, limits)
+        if (file_type := incoming.file_type) is None or upload is None:
+            raise Refused(ErrorCode.FILE_TYPE, "the file contains only metadata")  # noqa: TRY301
+        name = safe_file_name(store.mask(name), file_type)
+        file = File(upload.id, name, file_type.mime, incoming.output_bytes)
         await store.write(files.finish_upload, upload, file)
     except Refused:
-        await store.abort_upload(upload)
+        if upload is not None:
+            await store.abort_upload(upload)
         raise
     return file
+
+
+async def _filter(incoming: IncomingFile, content: bytes) -> AsyncIterator[bytes]:
+    for start in range(0, len(content), _STEP_BYTES):
+        for chunk in incoming.feed(content[start : start + _STEP_BYTES]):
+            yield chunk
+        await asyncio.sleep(0)
+    for chunk in incoming.finish():
+        yield chunk

@@ -55,17 +55,6 @@ async def test_key_messages_and_position_commit_together_and_once(tmp_path, monk
         assert await shop.store.read(receipts.read_position, SUPPORT.channel) == "7"
 
 
-async def test_only_equal_content_stands_in_for_a_stored_file(tmp_path):
-    content = b"line\n" * 120_000
-    others = [content[:-1], content + b"!", content[:-1] + b"!", b"!" + content[1:]]
-    async with open_shop(tmp_path) as shop:
-        await shop.receive(multipart("mixed", part("See"), file(content, "text/plain", "a.txt")))
-        _, message = await shop.messages()
-        place = (message.conversation, message.file.id)
-        assert await shop.store.read(files.read_whole, *place, others) == content
-        assert await shop.store.read(files.read_whole, *place, [*others, content]) is content
-
-
 @pytest.mark.long
 async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_path, db):
     large, logo = b"line\n" * 120_000, file(GIF, "image/gif")

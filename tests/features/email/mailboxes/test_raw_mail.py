@@ -20,6 +20,8 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.messages import spooled_bytes
+from zmqchat.store.messages.file_budget import MAX_HELD_BYTES
 from zmqchat.store.models import MessageTable, fetch_rows
 
 FORM = "application/x-www-form-urlencoded"
@@ -136,21 +138,77 @@ async def test_all_bodies_share_one_limit(tmp_path, monkeypatch):
     async with open_shop(tmp_path) as shop:
         url, bearer = await add_mailbox(shop)
         posted = shop.services.component(raw_mail_api.PostedBytes)
-        _, writer = await begin_post(url, bearer, 200_000)
-        with contextlib.closing(writer):
-            writer.write(b"x" * 199_990)
-            await until("the body is held", lambda: posted.total == 199_990, lambda: posted)
-            assert (await post(url, bearer, make_mail("a", padding=70_000))).code == 503
+        with contextlib.ExitStack() as stalled:
+
+            async def stall(total):
+                _, writer = await begin_post(url, bearer, 200_000)
+                stalled.callback(writer.close)
+                writer.write(b"x" * 199_990)
+                await until("the body is held", lambda: posted.total == total, lambda: posted)
+
+            await stall(199_990)
+            assert (await post(url, bearer, make_mail("a", padding=190_000))).code == 200
+            await stall(2 * 199_990)
+            assert (await post(url, bearer, make_mail("b", padding=70_000))).code == 503
         await until("the body is released", lambda: not posted.total, lambda: posted)
         assert (await post(url, bearer, b"{", "application/json")).code == 400
-        assert (posted.total, await shop.texts()) == (0, [])
+        assert (posted.total, await shop.texts()) == (0, ["a"])
+
+
+async def test_a_large_mail_waits_for_memory_only_once_it_has_arrived(tmp_path):
+    large = make_mail("large", padding=2 * spooled_bytes.MAX_MEMORY_BYTES)
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        budget = shop.store.file_budget
+        posted = shop.services.component(raw_mail_api.PostedBytes)
+        reader, writer = await begin_post(url, bearer, len(large))
+        with contextlib.closing(writer):
+            writer.write(large[:-1])
+            await until("it has arrived", lambda: posted.total == len(large) - 1, lambda: posted)
+            assert budget.held == 0
+            async with budget.reserve(MAX_HELD_BYTES):
+                writer.write(large[-1:])
+                await until("it waits", lambda: budget.waiting == 1, lambda: budget.waiting)
+                assert (await post(url, bearer, make_mail("small"))).code == 200
+                assert await shop.texts() == ["small"]
+            assert b" 200 " in await reader.readline()
+        assert (await shop.texts(), budget.held) == (["small", "large"], 0)
+
+
+async def test_a_mail_that_cannot_wait_on_the_disk_is_not_acknowledged(tmp_path, monkeypatch):
+    large = make_mail("large", padding=2 * spooled_bytes.MAX_MEMORY_BYTES)
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        with monkeypatch.context() as patch:
+            patch.setattr(raw_mail_api, "get_temporary_folder", lambda _: tmp_path / "missing")
+            assert (await post(url, bearer, large)).code == 503
+            assert "cannot write a temporary file" in await shop.failure()
+            assert (await post(url, bearer, make_mail("small"))).code == 200
+        assert data_of(await post(url, bearer, large)) == {"result": "stored"}
+
+
+def unwrap(content_type, data):
+    body = spooled_bytes.SpooledBytes()
+    body.write(data)
+    posted_mail.unwrap(content_type, body)
+    return body.read()
 
 
 @pytest.mark.parametrize("chunk_bytes", [3, 4, 5])
 def test_an_escape_can_span_chunks(monkeypatch, chunk_bytes):
     monkeypatch.setattr(posted_mail, "_CHUNK_BYTES", chunk_bytes)
     raw = bytes(range(256))
-    assert posted_mail.unwrap(FORM, urlencode({"body-mime": raw}).encode()) == raw
+    assert unwrap(FORM, urlencode({"body-mime": raw}).encode()) == raw
+    text = "".join(f"{'x' * gap}{sign}" for gap in range(12) for sign in '😀ü\\"\n张')
+    for is_ascii in (True, False):
+        body = json.dumps({"RawEmail": text}, ensure_ascii=is_ascii)
+        assert unwrap("application/json", body.encode()) == text.encode()
+
+
+@pytest.mark.parametrize("value", [b"5", b"null", b'["a"]', b'"\xff"', rb'"\ud83d"', b'"a'])
+def test_the_mail_in_json_must_be_a_valid_string(value):
+    with pytest.raises(Refused, match="request body"):
+        unwrap("application/json", b'{"RawEmail": %b}' % value)
 
 
 @pytest.mark.parametrize(
@@ -158,4 +216,4 @@ def test_an_escape_can_span_chunks(monkeypatch, chunk_bytes):
 )
 def test_a_body_without_a_mail_is_refused(content_type):
     with pytest.raises(Refused, match="expected a mail"):
-        posted_mail.unwrap(content_type, b"{}")
+        unwrap(content_type, b"{}")

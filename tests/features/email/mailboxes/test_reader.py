@@ -218,7 +218,7 @@ async def test_a_mail_that_the_database_refuses_blocks_nothing(tmp_path, box, mo
     receive = Intake.receive
 
     async def refuse_one(self, mailbox, raw, **options):
-        if b"\nb\r" in raw:
+        if b"\nb\r" in raw.read():
             raise StoreUnavailable("the packet is too large")
         return await receive(self, mailbox, raw, **options)
 
@@ -240,7 +240,7 @@ async def test_failures_of_the_node_change_no_order(tmp_path, box, monkeypatch):
     async def unreliable(self, mailbox, raw, **options):
         if errors:
             raise errors.pop()
-        if b"\na\r" in raw:
+        if b"\na\r" in raw.read():
             box.files()[1].unlink()
             box.put(make_mail("d"))
         return await receive(self, mailbox, raw, **options)

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import logging
 import secrets
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 
 from msgspec.structs import replace
 
@@ -34,10 +34,11 @@ from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter
 from zmqchat.features.email.intake.storing import Committed, IntakeResult, Prepared
 from zmqchat.features.email.layout.records import Presentation
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailProblem
-from zmqchat.features.email.reading.worker import MailParser
+from zmqchat.features.email.reading.worker import MailParser, RawMail, read_raw
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import File
 from zmqchat.store.channels import receipts
+from zmqchat.store.messages.spooled_bytes import SpooledBytes, get_temporary_folder
 from zmqchat.web.rest.services import Services
 from zmqchat.web.uploads.received_file import DiskFullError, get_sender_quota, require_room
 
@@ -59,7 +60,7 @@ class Intake:
     async def receive(
         self,
         mailbox: MailboxConfig,
-        raw: bytes,
+        raw: RawMail,
         size: int = 0,
         position: str | None = None,
         received_ms: int | None = None,
@@ -69,7 +70,7 @@ class Intake:
         For a mail that is too large to fetch, pass its headers and its ``size``.
         Raises `SenderFloodError` far beyond the sender's quota.
         """
-        async with self._lock:
+        async with self._take_turn(len(raw)):
             mail = await self._parse(raw, size)
             arrival = await self._make_arrival(mail, mailbox, self._services.config.mailboxes)
             arrival = arrival._replace(position=position, received_ms=received_ms)
@@ -85,9 +86,11 @@ class Intake:
                 await self._store.write(receipts.store_position, mailbox.channel, position)
             return result
 
-    async def receive_sent(self, mailbox: MailboxConfig, raw: bytes, size: int = 0) -> IntakeResult:
+    async def receive_sent(
+        self, mailbox: MailboxConfig, raw: RawMail, size: int = 0
+    ) -> IntakeResult:
         """Like `receive`, for a mail in the Sent folder. Only an answer to a customer is stored."""
-        async with self._lock:
+        async with self._take_turn(len(raw)):
             arrival = await self._make_arrival(await self._parse(raw, size), mailbox)
             if await self._store.read(imported.is_known, arrival.mail.identity):
                 return IntakeResult.DUPLICATE
@@ -95,7 +98,7 @@ class Intake:
 
     async def take(self, mailbox: MailboxConfig, aside: queries.StoredMail) -> str:
         """Store a mail that was set aside as messages, and return their conversation."""
-        async with self._lock:
+        async with self._take_turn(aside.envelope.original_bytes):
             # Its row prevents a duplicate, since its key is already stored.
             mail = replace(await self._read_again(aside), identity=secrets.token_hex(32))
             # The problem restricts the stored original, even if parsing has succeeded this time.
@@ -107,6 +110,12 @@ class Intake:
         if placement.reason is AsideReason.BLOCKED:
             raise Refused(ErrorCode.FORBIDDEN, "the sender is blocked; unblock them first")
         raise Refused(ErrorCode.FORBIDDEN, f"the e-mail stays set aside as {placement.reason}")
+
+    @contextlib.asynccontextmanager
+    async def _take_turn(self, size: int) -> AsyncIterator[None]:
+        """A large mail waits for memory first, so that small ones pass it meanwhile."""
+        async with self._store.file_budget.reserve(size), self._lock:
+            yield
 
     async def _store_taken(
         self, arrival: Arrival, placement: Placement, row: originals.MailRow
@@ -124,12 +133,13 @@ class Intake:
                 await store.write(repacking.replace_chunks, row, chunks)
         return committed.customer
 
-    async def _parse(self, raw: bytes, size: int = 0) -> Mail:
+    async def _parse(self, raw: RawMail, size: int = 0) -> Mail:
         hosts = self._list_hosts()
         mask_cards = self._store.transactions.masks_card_numbers
         mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
         if mail.problem not in (None, MailProblem.TOO_LARGE):
-            mail = replace(mail, original=raw)  # it is not cleaned, so only admins get it
+            original = await read_raw(raw, len(raw))  # it is not cleaned, so only admins get it
+            mail = replace(mail, original=original)
         return mail
 
     def _list_hosts(self) -> Sequence[str]:
@@ -159,8 +169,11 @@ class Intake:
         envelope = aside.envelope
         if aside.has_original:
             chunks = originals.read(self._store.open_files(), aside.row, envelope.original_bytes)
-            raw = b"".join([chunk async for chunk in chunks])
-            return replace(await self._parse(raw), original=raw)
+            with self._open_spool() as raw:
+                async for chunk in chunks:
+                    raw.write(chunk)
+                mail = replace(await self._parse(raw), original=b"")
+                return replace(mail, original=await read_raw(raw, len(raw)))
         return Mail(
             identity="",
             kind=envelope.kind,
@@ -232,11 +245,17 @@ class Intake:
         self, prepared: Prepared, address: str
     ) -> originals.MailRow | originals.Chunks:
         content, mail = prepared.content, prepared.arrival.mail
-        files = []  # the original refers to these instead of repeating them; see `packing`
-        if content and (keys := [one.id for one in content.parts if isinstance(one, File)]):
-            received = [file.content for file in mail.attachments]
-            files = await self._store.read(originals.read_files, content.uploader, keys, received)
-        return await originals.prepare(self._store, address, mail.original, files)
+        with self._open_spool() as spool:
+            files = []  # the original refers to these instead of repeating them; see `packing`
+            if content:
+                keys = [one.id for one in content.parts if isinstance(one, File)]
+                reader = self._store.open_files()
+                files = await originals.read_files(reader, content.uploader, keys, spool)
+            return await originals.prepare(self._store, address, mail, files)
+
+    def _open_spool(self) -> contextlib.closing[SpooledBytes]:
+        folder = get_temporary_folder(self._services.config.database)
+        return contextlib.closing(SpooledBytes(folder))
 
     async def _prepare(
         self, arrival: Arrival, placement: Aside | Placement, *, with_files: bool = True

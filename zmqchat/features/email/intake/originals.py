@@ -15,6 +15,8 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.intake import packing
+from zmqchat.features.email.intake.packing import FileContent, Piece, PieceKind
+from zmqchat.features.email.reading.mail import Mail
 from zmqchat.store.database import Store
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
@@ -23,6 +25,7 @@ from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import files
 from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.messages.files import CHUNK_BYTES, UNSENT_RETENTION_MS
+from zmqchat.store.messages.spooled_bytes import SpooledBytes
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
 
@@ -63,37 +66,70 @@ def add_row(database: Database, now_ms: int, address: str, chunks: Chunks) -> Ma
     return MailRow(row_id, key)
 
 
-def read_files(
-    database: Database, customer: str, keys: Sequence[str], known: Sequence[bytes] = ()
-) -> list[tuple[str, bytes]]:
-    return [(key, files.read_whole(database, customer, key, known) or b"") for key in keys]
+class _SpooledFile:
+    """One of the files in a spool."""
+
+    def __init__(self, spool: SpooledBytes, place: range) -> None:
+        self._spool, self._place = spool, place
+
+    def __len__(self) -> int:
+        return len(self._place)
+
+    def __getitem__(self, place: slice, /) -> bytes:
+        part = self._place[place]
+        return self._spool.read_range(part.start, len(part))
+
+
+async def read_files(
+    reader: FileReader, customer: str, keys: Sequence[str], spool: SpooledBytes
+) -> list[tuple[str, FileContent]]:
+    """Copy stored files into ``spool``, and return the keys and contents of the complete ones."""
+    found: list[tuple[str, FileContent]] = []
+    for key in keys:
+        if (stored := await reader.query(files.find, customer, key)) is None:
+            continue
+        place = range(len(spool), len(spool) + stored.file.bytes)
+        async for chunk in reader.read_chunks(stored):
+            spool.write(chunk)
+        if len(spool) == place.stop:
+            found.append((key, _SpooledFile(spool, place)))
+    return found
 
 
 async def prepare(
-    store: Store, address: str, original: bytes, stored: Sequence[tuple[str, bytes]]
+    store: Store, address: str, mail: Mail, stored: Sequence[tuple[str, FileContent]]
 ) -> MailRow | Chunks:
     """Store a large original, or return a small one for the mail's own transaction.
 
     ``stored`` is the result of `read_files`.
     """
-    chunks = await asyncio.to_thread(_split, original, stored)
-    if sum(map(len, chunks.values())) <= CHUNK_BYTES:
-        return chunks
-    row = await store.write(_begin, address)
-    for number, data in chunks.items():
-        await store.write_chunk(_add_chunk, row, number, data)
-    return row
+    row: MailRow | None = None
+    chunks = _split(mail, stored)
+    while batch := await asyncio.to_thread(_take_batch, chunks):
+        if row is None and sum(map(len, batch.values())) <= CHUNK_BYTES:
+            return batch
+        row = row or await store.write(_begin, address)
+        for number, data in batch.items():
+            await store.write_chunk(_add_chunk, row, number, data)
+    return row or {}
 
 
-def _split(original: bytes, stored: Sequence[tuple[str, bytes]]) -> Chunks:
-    chunks = {}
-    packed = packing.pack(original, stored)
+def _split(mail: Mail, stored: Sequence[tuple[str, FileContent]]) -> Iterator[tuple[int, bytes]]:
+    original, received = mail.original, [file.content for file in mail.attachments]
+    packed = packing.pack(original, stored, received)
     for number, start in enumerate(range(0, len(original), CHUNK_BYTES)):
-        if data := next(packed, None):
-            chunks[~number] = data
-        else:
-            chunks[number] = original[start : start + CHUNK_BYTES]
-    return chunks
+        data = next(packed, None)
+        yield (~number, data) if data else (number, original[start : start + CHUNK_BYTES])
+
+
+def _take_batch(chunks: Iterator[tuple[int, bytes]]) -> Chunks:
+    """Return the next chunks: more than `CHUNK_BYTES` of them, unless they are the last."""
+    batch, size = {}, 0
+    for number, data in chunks:
+        batch[number] = data
+        if (size := size + len(data)) > CHUNK_BYTES:
+            break
+    return batch
 
 
 def _begin(transactions: Transactions, address: str) -> MailRow:
@@ -110,11 +146,26 @@ def _add_chunk(transactions: Transactions, row: MailRow, number: int, data: byte
         insert.on_conflict_ignore().execute(database)
 
 
-async def read(reader: FileReader, row: MailRow, size: int) -> AsyncIterator[bytes]:
-    """Yield the chunks of an original; raise `Refused` if one was deleted or is unreadable."""
-    for start in range(0, size, CHUNK_BYTES):
-        stored_number, data = await reader.query(_read_chunk, row, start // CHUNK_BYTES)
-        yield data if stored_number >= 0 else await _unpack(reader, data)
+async def read(reader: FileReader, row: MailRow, end: int, start: int = 0) -> AsyncIterator[bytes]:
+    """Yield a range of an original; raise `Refused` if any of it was deleted or is unreadable."""
+    async for piece in list_pieces(reader, row, start, end):
+        yield (await restore(reader, piece))[max(0, start - piece.start) : end - piece.start]
+
+
+async def list_pieces(
+    reader: FileReader, row: MailRow, start: int, end: int
+) -> AsyncIterator[Piece]:
+    """Yield the pieces that overlap a range, without reading any file."""
+    for offset in range(start - start % CHUNK_BYTES, end, CHUNK_BYTES):
+        stored_number, data = await reader.query(_read_chunk, row, offset // CHUNK_BYTES)
+        whole = Piece(offset, offset + len(data), PieceKind.TEXT, data)
+        for piece in [whole] if stored_number >= 0 else packing.split(data, offset):
+            if max(start, piece.start) < min(end, piece.end):
+                yield piece
+
+
+async def restore(reader: FileReader, piece: Piece) -> bytes:
+    return piece.data if piece.kind is PieceKind.TEXT else await _unpack(reader, piece.data)
 
 
 def _read_chunk(database: Database, row: MailRow, number: int) -> tuple[int, bytes]:

@@ -7,12 +7,13 @@ stays in the original. Base64 that matches no file is stored decoded.
 from __future__ import annotations
 
 import base64
+import enum
 import io
 import itertools
 import math
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 import msgspec
 
@@ -42,6 +43,31 @@ _Piece = bytes | _Decoded | _FileRange
 _decode = msgspec.msgpack.Decoder(list[_Piece]).decode
 
 
+class FileContent(Protocol):
+    """The content of a stored file, which need not be in memory."""
+
+    def __len__(self) -> int: ...
+
+    def __getitem__(self, place: slice, /) -> bytes: ...
+
+
+class PieceKind(enum.Enum):
+    """What a piece of an original is restored from."""
+
+    TEXT = enum.auto()  # itself
+    BASE64 = enum.auto()  # a file or its own bytes, by encoding them as full lines
+    FILE = enum.auto()  # a file, as it is
+
+
+class Piece(NamedTuple):
+    """A range of an original. Unless it is text, its ``data`` is for `unpack`."""
+
+    start: int
+    end: int
+    kind: PieceKind
+    data: bytes
+
+
 class _Match(NamedTuple):
     """The part of an original that a file can restore."""
 
@@ -52,10 +78,15 @@ class _Match(NamedTuple):
     is_base64: bool
 
 
-def pack(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterator[bytes | None]:
-    """Yield each chunk packed, or None if that saves nothing. ``files`` are keys and contents."""
+def pack(
+    original: bytes, files: Iterable[tuple[str, FileContent]], received: Sequence[bytes] = ()
+) -> Iterator[bytes | None]:
+    """Yield each chunk packed, or None if that saves nothing. ``files`` are keys and contents.
+
+    ``received`` are the original's attachments, which saves decoding them into a second copy.
+    """
     by_key = dict(files)
-    matches = sorted(_find_matches(original, by_key.items()))
+    matches = sorted(_find_matches(original, by_key, received))
     for start in range(0, len(original), CHUNK_BYTES):
         end = min(start + CHUNK_BYTES, len(original))
         packed = msgspec.msgpack.encode(list(_list_pieces(original, start, end, matches)))
@@ -79,6 +110,20 @@ def list_file_ranges(packed: bytes) -> list[tuple[str, int, int]]:
     """Return the arguments with which `unpack` calls ``read_file``."""
     ranges = (piece for piece in _decode(packed) if isinstance(piece, _FileRange))
     return [(one.key, one.start, one.size) for one in ranges]
+
+
+def split(packed: bytes, start: int) -> Iterator[Piece]:
+    """Yield the pieces of the chunk at ``start``, so that each can be restored alone."""
+    for piece in _decode(packed):
+        if isinstance(piece, bytes):
+            size, kind, data = len(piece), PieceKind.TEXT, piece
+        else:
+            size = len(piece.data) if isinstance(piece, _Decoded) else piece.size
+            kind, data = PieceKind.FILE, msgspec.msgpack.encode([piece])
+            if isinstance(piece, _Decoded) or piece.is_base64:
+                size, kind = size // LINE_BYTES * LINE_CHARS, PieceKind.BASE64
+        yield Piece(start, start + size, kind, data)
+        start += size
 
 
 def _encode_lines(data: bytes) -> bytes:
@@ -111,11 +156,14 @@ def _find_base64(text: bytes) -> Iterator[range]:
         end = last
 
 
+def _decode_steps(text: bytes, run: range) -> Iterator[bytes]:
+    for start in run[::_DECODED_CHARS]:
+        yield base64.b64decode(text[start : min(start + _DECODED_CHARS, run.stop)])
+
+
 def _decode_run(text: bytes, run: range) -> bytes:
     decoded = io.BytesIO()
-    for start in run[::_DECODED_CHARS]:
-        end = min(start + _DECODED_CHARS, run.stop)
-        decoded.write(base64.b64decode(text[start:end]))
+    decoded.writelines(_decode_steps(text, run))
     return decoded.getvalue()
 
 
@@ -128,10 +176,12 @@ def _decode_lines(text: bytes) -> Iterator[_Piece]:
     yield text[start:]
 
 
-def _find_matches(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterator[_Match]:
-    unmatched = {key: file for key, file in files if len(file) >= 2 * _BLOCK_BYTES}
+def _find_matches(
+    original: bytes, files: Mapping[str, FileContent], received: Sequence[bytes]
+) -> Iterator[_Match]:
+    unmatched = {key: file for key, file in files.items() if len(file) >= 2 * _BLOCK_BYTES}
     for run in sorted(_find_base64(original), key=len):
-        if matches := _match_run(original, run, unmatched):
+        if matches := _match_run(original, run, unmatched, received):
             del unmatched[matches[0].key]
             yield from matches
     for key, file in unmatched.items():
@@ -140,13 +190,21 @@ def _find_matches(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterat
                 yield _Match(at + start, at + end, key, offset, is_base64=False)
 
 
-def _match_run(original: bytes, run: range, files: Mapping[str, bytes]) -> list[_Match]:
+def _match_run(
+    original: bytes, run: range, files: Mapping[str, FileContent], received: Sequence[bytes]
+) -> list[_Match]:
     """Return what a run of Base64 has in common with the file that fits it best."""
-    part = _decode_run(original, run)
-    fitting = [key for key, file in files.items() if len(file) <= len(part) + _BLOCK_BYTES]
+    size = len(run) // LINE_CHARS * LINE_BYTES
+    fitting = [key for key, file in files.items() if len(file) <= size + _BLOCK_BYTES]
     # Revisions of a document share samples, so prefer an unchanged file, then the nearest size.
-    fitting.sort(key=lambda key: abs(len(files[key]) - len(part)))
-    fitting.sort(key=lambda key: not files[key].startswith(part))
+    fitting.sort(key=lambda key: abs(len(files[key]) - size))
+    if key := next((key for key in fitting if _starts_with_run(files[key], original, run)), None):
+        return [_Match(run.start, run.stop, key, 0, is_base64=True)]
+    if not fitting:
+        return []
+    similar = (one for one in received if 0 <= len(one) - size < LINE_BYTES)
+    part = next((one for one in similar if _starts_with_run(one, original, run)), None)
+    part = part or _decode_run(original, run)
     key = next((key for key in fitting if _locate(files[key], part) is not None), None)
     if key is None:
         return []
@@ -158,7 +216,17 @@ def _match_run(original: bytes, run: range, files: Mapping[str, bytes]) -> list[
     return matches
 
 
-def _locate(file: bytes, source: bytes) -> int | None:
+def _starts_with_run(file: FileContent, original: bytes, run: range) -> bool:
+    """Compare in steps, which saves a copy of the file."""
+    offset = 0
+    for decoded in _decode_steps(original, run):
+        if file[offset : offset + len(decoded)] != decoded:
+            return False
+        offset += len(decoded)
+    return True
+
+
+def _locate(file: FileContent, source: bytes) -> int | None:
     """Guess where a file starts, from two samples."""
     for offset in (len(file) // 2, len(file) // 5):
         sample = file[offset : offset + _BLOCK_BYTES // 2]
@@ -167,7 +235,7 @@ def _locate(file: bytes, source: bytes) -> int | None:
     return None
 
 
-def _align(file: bytes, source: bytes) -> list[tuple[int, int, int]]:
+def _align(file: FileContent, source: bytes) -> list[tuple[int, int, int]]:
     """Return the start and end in the source, and the start in the file, of each common range."""
     ranges: list[tuple[int, int, int]] = []
     shift, searches, range_start = 0, 0, None

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import datetime
 import imaplib
-import io
 import re
 import socket
 import time
@@ -25,6 +24,7 @@ from zmqchat.features.email.reading.mail import SenderCheck
 from zmqchat.features.email.reading.mime import read_head
 from zmqchat.outgoing_tls import load_tls_context
 from zmqchat.protocol import team_mail
+from zmqchat.store.messages.spooled_bytes import SpooledBytes
 
 SILENCE_TIMEOUT_S = 60.0
 PIECE_BYTES = 2**20
@@ -57,6 +57,11 @@ class _Wire(imaplib.IMAP4):
             self._buffer.clear()
         self._response_bytes = self._response_lines = 0
         super().send(data)
+
+    def append(self, mailbox: Any, flags: Any, date_time: Any, message: Any) -> Any:
+        """Send a mail whose lines end in CRLF. imaplib's conversion would need four copies."""
+        self.literal = message
+        return self.xatom("APPEND", mailbox, flags, date_time)
 
     def read(self, size: int) -> bytes:
         while len(self._buffer) < size:
@@ -196,38 +201,37 @@ class ImapSession:
     def _read_headers(self, uid: int) -> bytes:
         return _find_content(self._fetch(uid, "BODY.PEEK[HEADER]"))[: limits.MAX_HEADER_BYTES]
 
-    def download(self, uid: int) -> tuple[bytes, int] | None:
-        """Return a mail and its size, or None if it was deleted.
+    def download(self, uid: int, mail: SpooledBytes) -> int | None:
+        """Write a mail to ``mail`` and return its size, or None if it was deleted.
 
-        Of a mail that is too large, only the start is returned.
+        Of a mail that is too large, only the start may be written.
         """
-        size = self._fetch(uid, "RFC822.SIZE").get(b"RFC822.SIZE")
+        size: int | None = self._fetch(uid, "RFC822.SIZE").get(b"RFC822.SIZE")
         if size is None or size <= PIECE_BYTES:
-            raw = _find_content(self._fetch(uid, "BODY.PEEK[]"))
+            mail.write(_find_content(self._fetch(uid, "BODY.PEEK[]")))
         elif size <= MAX_RESPONSE_BYTES:  # Exchange only estimates it
-            raw = self._download_pieces(uid, size)
-        elif raw := self._read_headers(uid):
-            return raw, size
-        if len(raw) != size and not self.exists(uid):
+            self._download_pieces(uid, size, mail)
+        elif headers := self._read_headers(uid):
+            mail.write(headers)
+            return size
+        if len(mail) != size and not self.exists(uid):
             return None
-        if not raw and size != 0:
+        if not mail and size != 0:
             raise MailboxError(MailboxProblem.OTHER, "the server returned no content")
-        if len(raw) > limits.MAX_MAIL_BYTES:
-            return raw[: limits.MAX_HEADER_BYTES], max(len(raw), size or 0)
-        return raw, len(raw)
+        return max(len(mail), size or 0) if len(mail) > limits.MAX_MAIL_BYTES else len(mail)
 
-    def _download_pieces(self, uid: int, size: int) -> bytes:
-        mail = io.BytesIO()
-        while mail.tell() != size and mail.tell() <= limits.MAX_MAIL_BYTES:
-            piece = _find_content(self._fetch(uid, f"BODY.PEEK[]<{mail.tell()}.{PIECE_BYTES}>"))
-            if len(piece) > PIECE_BYTES:  # the server ignores the range
-                return piece
-            if not piece:  # the size is wrong, or the server has failed: a range cannot show which
-                return _find_content(self._fetch(uid, "BODY.PEEK[]"))
+    def _download_pieces(self, uid: int, size: int, mail: SpooledBytes) -> None:
+        while len(mail) != size and len(mail) <= limits.MAX_MAIL_BYTES:
+            piece = _find_content(self._fetch(uid, f"BODY.PEEK[]<{len(mail)}.{PIECE_BYTES}>"))
+            # A longer piece: the server ignores the range. None: the size is wrong, or the server
+            # has failed, and a range cannot show which.
+            if not 0 < len(piece) <= PIECE_BYTES:
+                mail.clear()
+                mail.write(piece or _find_content(self._fetch(uid, "BODY.PEEK[]")))
+                return
             mail.write(piece)
-            if len(piece) < PIECE_BYTES and mail.tell() > size:
-                break
-        return mail.getvalue()
+            if len(piece) < PIECE_BYTES and len(mail) > size:
+                return
 
     def _fetch(self, uid: int, item: str) -> dict[bytes, Any]:
         return dict(self._client.fetch([uid], [item]).get(uid, {}))

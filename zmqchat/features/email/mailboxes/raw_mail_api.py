@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 
 import msgspec
@@ -19,6 +20,7 @@ from zmqchat.store.db.health_causes import (
     CauseCode,
     CodedCause,
 )
+from zmqchat.store.messages.spooled_bytes import SpooledBytes, get_temporary_folder
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.authorization import read_authorization
 from zmqchat.web.rest.operations import Only, operation
@@ -27,6 +29,8 @@ from zmqchat.web.server.http import STREAMED
 from zmqchat.web.uploads.received_file import DiskFullError
 
 log = logging.getLogger(__name__)
+
+MAX_HELD_BODIES = 2  # of the maximum size, so that one stalled upload blocks no other
 
 
 class PostedBytes(HeldBytes):
@@ -47,7 +51,8 @@ class RawMailHandler(StreamedHandler):
             raise Refused(ErrorCode.METHOD_NOT_ALLOWED)
         await self._check_token(self.path_args[0])
         self._find_receiving(self.path_args[0])
-        return BodyLimit(MAX_POSTED_BYTES, self.services.component(PostedBytes), max_held_bodies=1)
+        held, database = self.services.component(PostedBytes), self.services.config.database
+        return BodyLimit(MAX_POSTED_BYTES, held, MAX_HELD_BODIES, get_temporary_folder(database))
 
     async def _check_token(self, mailbox_id: str) -> None:
         services = self.services
@@ -88,15 +93,20 @@ class RawMailHandler(StreamedHandler):
     )
     async def post(self, mailbox_id: str) -> None:
         """The body is the [raw mail](../developers/raw-mail.md). Repeating a request is safe."""
-        content_type = self.request.headers.get("Content-Type", "")
-        raw = await asyncio.to_thread(unwrap, content_type, self.take_body())
-        mailbox = self._find_receiving(mailbox_id)
-        self.respond(MailReceipt(await self._receive(mailbox, raw)))
+        with contextlib.closing(self.take_spooled_body()) as body:
+            mailbox = self._find_receiving(mailbox_id)
+            self.respond(MailReceipt(await self._receive(mailbox, body)))
 
-    async def _receive(self, mailbox: MailboxConfig, raw: bytes) -> IntakeResult:
+    async def _unwrap(self, body: SpooledBytes) -> None:
+        content_type = self.request.headers.get("Content-Type", "")
+        async with self.services.store.file_budget.reserve(len(body)):
+            await asyncio.to_thread(unwrap, content_type, body)
+
+    async def _receive(self, mailbox: MailboxConfig, body: SpooledBytes) -> IntakeResult:
         health = self.services.store.health
         try:
-            receipt = await self.services.component(Intake).receive(mailbox, raw)
+            await self._unwrap(body)
+            receipt = await self.services.component(Intake).receive(mailbox, body)
         except SenderFloodError:
             raise Refused(ErrorCode.BUSY, "the sender has sent too much this week") from None
         except (OSError, DiskFullError) as error:

@@ -35,6 +35,7 @@ from zmqchat.store.db.health_causes import (
 )
 from zmqchat.store.jobs.leased_readers import LeasedReader
 from zmqchat.store.jobs.leases import Lease
+from zmqchat.store.messages.spooled_bytes import SpooledBytes, get_temporary_folder
 from zmqchat.web.rest.services import Services
 from zmqchat.web.uploads.received_file import DiskFullError
 
@@ -171,23 +172,27 @@ class MailboxReader(LeasedReader):
         self._report_progress()
 
     async def _receive(self, imap: ImapConnection, mail: ListedMail) -> None:
-        if found := await imap.call(imap.session.download, mail.uid):
-            raw, size = found
-            position = self._position.after(mail).encode()
-            intake = self._services.component(Intake)
-            try:
-                if self._is_sent_folder:
-                    await intake.receive_sent(self.mailbox, raw, size)
-                else:
-                    received_ms = self._get_received_time(mail)
-                    await intake.receive(
-                        self.mailbox, raw, size=size, position=position, received_ms=received_ms
-                    )
-            except SenderFloodError:  # waiting would stop the mail of all other senders
-                text = "left UID %d in %s: its sender has sent too much this week"
-                log.warning(text, mail.uid, self._name)
-                self._position = self._position.with_skip(self._services.clock.now_ms())
-            self._report_progress()
+        folder = get_temporary_folder(self._services.config.database)
+        with contextlib.closing(SpooledBytes(folder)) as raw:
+            if (size := await imap.call(imap.session.download, mail.uid, raw)) is not None:
+                await self._store(mail, raw, size)
+                self._report_progress()
+
+    async def _store(self, mail: ListedMail, raw: SpooledBytes, size: int) -> None:
+        position = self._position.after(mail).encode()
+        intake = self._services.component(Intake)
+        try:
+            if self._is_sent_folder:
+                await intake.receive_sent(self.mailbox, raw, size)
+            else:
+                received_ms = self._get_received_time(mail)
+                await intake.receive(
+                    self.mailbox, raw, size=size, position=position, received_ms=received_ms
+                )
+        except SenderFloodError:  # waiting would stop the mail of all other senders
+            text = "left UID %d in %s: its sender has sent too much this week"
+            log.warning(text, mail.uid, self._name)
+            self._position = self._position.with_skip(self._services.clock.now_ms())
 
     def _get_received_time(self, mail: ListedMail) -> int | None:
         """Mail that the folder already had when it was connected counts from then."""

@@ -22,6 +22,7 @@ from zmqchat.children import ChildProcess, start_child
 from zmqchat.features.email.layout.records import LayoutSource, Presentation
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem, ReplyContext
+from zmqchat.store.messages.spooled_bytes import PIECE_BYTES, SpooledBytes
 
 log = logging.getLogger(__name__)
 
@@ -29,6 +30,8 @@ IDLE_S = 120.0
 EXIT_NO_MEMORY = 70
 _STALLED_S = 300.0  # the worker limits its own CPU time; this is for one that is not running
 _MODULE = "zmqchat.features.email.reading.worker_process"
+
+type RawMail = bytes | SpooledBytes  # with the latter, the node never holds the mail in memory
 
 
 class ParseRequest(msgspec.Struct, frozen=True):
@@ -58,7 +61,7 @@ class MailParser:
         return self._process.pid if self._process else None
 
     async def parse(
-        self, raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (), size: int = 0
+        self, raw: RawMail, *, mask_cards: bool = False, hosts: Sequence[str] = (), size: int = 0
     ) -> Mail:
         """Read a mail; a bad one gets a record with a problem.
 
@@ -68,7 +71,7 @@ class MailParser:
         request = ParseRequest(mask_cards, hosts, limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES)
         if max(size, len(raw)) > limits.MAX_MAIL_BYTES:
             request = replace(request, problem=MailProblem.TOO_LARGE)
-            raw = raw[: limits.MAX_HEADER_BYTES]
+            raw = await read_raw(raw, limits.MAX_HEADER_BYTES)
         async with self._in_use():
             return await self._parse(request, raw)
 
@@ -132,7 +135,7 @@ class MailParser:
                 self._idle_task.cancel()
             await self._stop()
 
-    async def _parse(self, request: ParseRequest, raw: bytes) -> Mail:
+    async def _parse(self, request: ParseRequest, raw: RawMail) -> Mail:
         result = await self._ask(request, raw)
         if result is MailProblem.UNREADABLE:  # the worker may have been killed from outside
             result = await self._ask(request, raw)
@@ -143,10 +146,10 @@ class MailParser:
         result = await self._ask(replace(request, problem=problem), raw)
         if isinstance(result, Mail):
             return result
-        identity = await asyncio.to_thread(hashlib.sha256, raw)
+        identity = await asyncio.to_thread(hashlib.sha256, await read_raw(raw, len(raw)))
         return Mail(identity=identity.hexdigest(), problem=problem)
 
-    async def _ask(self, request: ParseRequest, raw: bytes) -> Mail | MailProblem:
+    async def _ask(self, request: ParseRequest, raw: RawMail) -> Mail | MailProblem:
         """Return the worker's response, or the reason for which it ended."""
         try:
             async with asyncio.timeout(_STALLED_S):
@@ -193,14 +196,29 @@ def _release(process: ChildProcess) -> None:
             pipe.close()
 
 
-def _exchange(process: ChildProcess, request: ParseRequest, raw: bytes) -> Mail:
+async def read_raw(raw: RawMail, size: int) -> bytes:
+    """Return the first ``size`` bytes of a mail."""
+    return (
+        raw[:size] if isinstance(raw, bytes) else await asyncio.to_thread(raw.read_range, 0, size)
+    )
+
+
+def _exchange(process: ChildProcess, request: ParseRequest, raw: RawMail) -> Mail:
     requests, responses = _pipes(process)
     write_frame(requests, msgspec.msgpack.encode(request))
-    write_frame(requests, raw)
+    requests.write(len(raw).to_bytes(4))
+    requests.writelines([raw] if isinstance(raw, bytes) else raw.read_pieces())
+    requests.flush()
     mail = msgspec.msgpack.decode(read_frame(responses), type=Mail)
-    original = read_frame(responses)
-    files = tuple(replace(file, content=read_frame(responses)) for file in mail.attachments)
-    return replace(mail, original=original, attachments=files)
+    # The original waits on the disk until the worker has freed its copy, and those of the files.
+    folder = None if isinstance(raw, bytes) else raw.folder
+    with contextlib.closing(SpooledBytes(folder)) as original:
+        size = int.from_bytes(_read_exactly(responses, 4))
+        while len(original) < size:
+            original.write(_read_exactly(responses, min(PIECE_BYTES, size - len(original))))
+        files = tuple(replace(file, content=read_frame(responses)) for file in mail.attachments)
+        read_frame(responses)
+        return replace(mail, original=original.read(), attachments=files)
 
 
 def write_frame(pipe: IO[bytes], data: bytes) -> None:

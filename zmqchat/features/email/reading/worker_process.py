@@ -27,12 +27,14 @@ from zmqchat.features.email.reading.worker import (
     write_frame,
 )
 from zmqchat.features.email.text.folding import fold_reply
+from zmqchat.process import return_freed_memory
 
 _NICENESS = 5  # the chat comes first
 
 
 def main() -> int:
     os.nice(_NICENESS)
+    return_freed_memory()
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))  # a core dump would contain the mail
     try:
         write_frame(sys.stdout.buffer, b"")  # ready
@@ -59,6 +61,7 @@ def _serve(requests: IO[bytes], responses: IO[bytes]) -> None:
     signal.setitimer(signal.ITIMER_PROF, 0)
     while frames:  # free each one as soon as the node has it
         write_frame(responses, frames.pop(0))
+    write_frame(responses, b"")  # all are freed
 
 
 def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:

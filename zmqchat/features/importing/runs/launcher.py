@@ -6,13 +6,11 @@ import asyncio
 import contextlib
 import logging
 import os
-from pathlib import Path
 
 import msgspec
 from msgspec.structs import replace
 
 from zmqchat.children import communicate, start_child
-from zmqchat.config import sqlite_path
 from zmqchat.config.environment import DB_PASSWORD_VARIABLE, FILE_SUFFIX
 from zmqchat.config.proxy import PROXY_VARIABLES
 from zmqchat.errors import StoreUnavailable
@@ -20,6 +18,7 @@ from zmqchat.features.importing.runs import state
 from zmqchat.features.importing.runs.job import ImportJob
 from zmqchat.features.importing.runs.uploads import UPLOAD_TTL_S, ImportUploads
 from zmqchat.features.importing.sources.request import ImportRequest, SourceAccess, check_request
+from zmqchat.store.messages.spooled_bytes import get_temporary_folder
 from zmqchat.web.rest.services import Services
 from zmqchat.web.rest.streamed import HeldBytes
 
@@ -27,8 +26,6 @@ log = logging.getLogger(__name__)
 
 _MODULE = "zmqchat.features.importing.runs.execution"
 _DATABASE_VARIABLES = (DB_PASSWORD_VARIABLE, DB_PASSWORD_VARIABLE + FILE_SUFFIX, "SQLITE_TMPDIR")
-# `tempfile.gettempdir` would keep a node on a read-only file system from starting.
-_TEMPORARY_FOLDER = Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108 # nosec B108
 
 
 class ImportLauncher:
@@ -37,8 +34,7 @@ class ImportLauncher:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._tasks: set[asyncio.Task[None]] = set()
-        database = sqlite_path(services.config.database)
-        folder = Path(database).parent if database else _TEMPORARY_FOLDER
+        folder = get_temporary_folder(services.config.database)
         self.uploads = ImportUploads(folder, services.config.limits.free_disk_bytes)
         self.held_bytes = HeldBytes()
 
