@@ -40,7 +40,8 @@ from zmqchat.store.objects.pointers import Direction, admit_node
 pytestmark = pytest.mark.long
 
 PDF = b"%PDF-1.4\n" + random.Random(1).randbytes(3 * files.CHUNK_BYTES)
-SCAN = multipart("mixed", part("See"), file(PDF, "application/pdf", "scan.pdf"))
+SHOWN = part('See <img src="cid:scan">', "text/html")  # so that the view reads the file too
+SCAN = multipart("mixed", SHOWN, file(PDF, "application/pdf", "scan.pdf", Content_ID="<scan>"))
 LOST, UNAVAILABLE = (424, "file_lost"), (424, "file_unavailable")
 
 

@@ -44,7 +44,7 @@ def test_secrets_are_removed(gap):
 
 
 def test_limits(monkeypatch):
-    monkeypatch.setattr(document, "MAX_PICTURE_CHARS", 100)
+    monkeypatch.setattr(limits, "MAX_PICTURE_CHARS", 100)
     assert show('<img src="cid:logo">' * 5).count("data:") == 2
     monkeypatch.setattr(limits, "MAX_BODY_CHARS", 100)
     assert show("word " * 21) == ""

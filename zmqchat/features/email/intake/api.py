@@ -9,6 +9,7 @@ from typing import Any
 from zmqchat.chat.sessions.permissions import check_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.intake import originals, queries
+from zmqchat.features.email.intake.excerpt import Excerpt, Picture
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.intake.records import MailText, ReceivedMail
 from zmqchat.protocol.client_events import MAX_NUMBER
@@ -34,7 +35,7 @@ class DocumentLock(asyncio.Lock):
 
     def __init__(self) -> None:
         super().__init__()
-        self.fetching = asyncio.Lock()  # held instead while an original waits for the bucket
+        self.waiting = asyncio.Lock()  # held instead while a text waits for the bucket or memory
 
 
 class StoredMailHandler(AttachmentHandler):
@@ -127,26 +128,45 @@ class MailDocumentHandler(StoredMailHandler):
         mail = await self.read_mail(mail_id, queries.in_conversation(name))
         await self.log_read(ReadKind.OPENED, name)
         is_readable = mail.has_original and mail.envelope.problem is None
-        document = await self._make_document(mail) if is_readable else b""
+        excerpt = Excerpt(mail.row, mail.envelope.original_bytes)
+        reader = self.services.store.open_files()
+        document = await self._make_document(excerpt) if is_readable else b""
+        pieces = await asyncio.to_thread(excerpt.place_pictures, document)
+        del document
+        for picture in (piece for piece in pieces if isinstance(piece, Picture)):
+            async for _ in excerpt.read_picture(reader, picture):
+                pass  # if it is lost, refuse before the response has begun
         self.set_header("Content-Type", "text/html; charset=utf-8")
         self.set_header("Content-Security-Policy", DOCUMENT_CSP)
         self.set_header("Cache-Control", "no-store, no-transform")
         self.set_header("X-DNS-Prefetch-Control", "off")
         with self.streaming():
-            for start in range(0, len(document), CHUNK_BYTES):
-                await self.send(document[start : start + CHUNK_BYTES])
+            for piece in pieces:
+                if isinstance(piece, Picture):
+                    async for data in excerpt.read_picture(reader, piece):
+                        await self.send(data)
+                else:
+                    for start in range(0, len(piece), CHUNK_BYTES):
+                        await self.send(piece[start : start + CHUNK_BYTES])
 
-    async def _make_document(self, mail: queries.StoredMail) -> bytes:
+    async def _make_document(self, excerpt: Excerpt) -> bytes:
         store, lock = self.services.store, self.services.component(DocumentLock)
+        budget = store.file_budget
         with contextlib.suppress(_NeedsBucketError):
             async with lock:
-                return await self._clean(await _read_whole(FileReader(store.read, _refuse), mail))
-        async with lock.fetching:
-            raw = await _read_whole(store.open_files(), mail)
-            async with lock:
+                raw = await excerpt.read(FileReader(store.read, _refuse))
+                if budget.has_room(len(raw)):
+                    async with budget.reserve(len(raw)):
+                        return await self._clean(raw)
+                del raw
+        async with lock.waiting:
+            raw = await excerpt.read(store.open_files())
+            async with budget.reserve(len(raw)), lock:
                 return await self._clean(raw)
 
     async def _clean(self, raw: bytes) -> bytes:
+        if not raw:
+            return b""
         parser = self.services.component(Intake).parser
         mask_cards = self.services.store.transactions.masks_card_numbers
         try:
@@ -156,16 +176,11 @@ class MailDocumentHandler(StoredMailHandler):
 
 
 class _NeedsBucketError(Exception):
-    """An original refers to a moved file."""
+    """The text of an original refers to a moved file."""
 
 
 async def _refuse(_: MovedChunk) -> bytes:
     raise _NeedsBucketError
-
-
-async def _read_whole(reader: FileReader, mail: queries.StoredMail) -> bytes:
-    chunks = originals.read(reader, mail.row, mail.envelope.original_bytes)
-    return b"".join([chunk async for chunk in chunks])
 
 
 class MailOriginalHandler(StoredMailHandler):

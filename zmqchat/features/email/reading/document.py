@@ -19,8 +19,6 @@ from zmqchat.features.email.reading.mime import Part, split_mail
 from zmqchat.features.email.text.ticks import write_input
 from zmqchat.features.email.text.tokenizer import replace_tags
 
-MAX_PICTURE_CHARS = 16 * 2**20  # of all pictures in base64; each use counts
-
 _PAGE_START = """<!doctype html><meta charset="utf-8"><style>
 body { margin: 12px; font: 15px/1.4 system-ui, sans-serif; overflow-wrap: break-word }
 img { max-width: 100%; object-fit: contain }
@@ -93,7 +91,7 @@ class _Sanitizer:
     def __init__(self, root: Part) -> None:
         parts = root.walk(attached_mails=False)
         self._parts = {f"cid:{part.get('content-id').strip('<>').lower()}": part for part in parts}
-        self._remaining = MAX_PICTURE_CHARS
+        self._remaining = limits.MAX_PICTURE_CHARS
 
     def clean(self, source: str) -> str:
         cleaned = nh3.clean(

@@ -10,6 +10,7 @@ MAX_PARSE_S = 30  # of CPU time
 MAX_DOCUMENT_S = 10  # of CPU time, to show an original or to make a layout
 MAX_WORKER_BYTES = 512 * 2**20  # address space of the worker process
 MAX_SIGNED_BYTES = 5 * 2**20  # larger opaquely signed mail stays a file: decoding is quadratic
+MAX_PICTURE_CHARS = 16 * 2**20  # of the pictures in a shown original, in base64; each use counts
 MAX_LOGO_BYTES = 10_000  # a larger picture within the text is folded only if it is repeated
 
 # Input above these limits is shortened; the original has all of it.
