@@ -62,7 +62,7 @@ def test_messages_and_receipts_reach_both_sides(
         expect(page.bubble(other)).not_to_have_class(re.compile("own"))
         expect(page.bubble(answer).locator(".avatar")).to_have_attribute("data-hue", "desk")
         expect(page.bubble(answer)).to_be_in_viewport()
-    expect(desk.bubble(question).locator(".avatar")).to_have_text("A")
+    expect(desk.bubble(question).locator(".avatar")).to_have_attribute("data-initial", "A")
     expect(customer.bubble(question).locator(".avatar")).to_be_hidden()
 
     customer.page.reload()

@@ -133,7 +133,7 @@ def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: S
     page = staff.page(windows, name, "/team", prepare=mark_words)
     expect(page.locator("#disabled-list .colleague").first).to_be_visible()
     is_accessible(page)
-    names = page.locator(".colleague :is(.name, .account, .avatar)").all_text_contents()
+    names = page.locator(".colleague :is(.name, .account)").all_text_contents()
     left = {text for text in page.evaluate(UNMARKED) if not is_time(text)}
     assert left <= {name, *names, *OWN_NAMES}
     page.locator("#disabled-list .more").first.click()

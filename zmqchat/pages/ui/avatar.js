@@ -1,6 +1,6 @@
 /** Renders an avatar: a picture, the desk's logo, or an initial on a coloured background. */
 
-import { make, setText } from "./dom.js";
+import { make } from "./dom.js";
 
 const HUE_COUNT = 6;
 
@@ -18,7 +18,8 @@ export function makeAvatar() {
 export function updateAvatar(avatar, person) {
   avatar.dataset.hue = person === null ? "desk" : String(getHue(person.account));
   avatar.style.backgroundImage = person?.picture ? `url(${JSON.stringify(person.picture)})` : "";
-  setText(avatar, person === null || person.picture ? "" : getInitial(person.displayName));
+  // Not a text, which would count as a part of a button's label.
+  avatar.dataset.initial = person === null || person.picture ? "" : getInitial(person.displayName);
 }
 
 /** @param {string} name */

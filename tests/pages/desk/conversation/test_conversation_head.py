@@ -30,7 +30,9 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, staff):
     emma = windows.peers.customer(staff.urls[0], "Emma", "Where is my parcel?")
     ben, case = staff.peer(windows, account), f"/api/conversations/{emma.user}/case"
     ben.request(case, {"act": "take"})
-    expect(desk.person("Emma").get_by_title("Yours").locator(".avatar")).to_have_text("B")
+    expect(desk.person("Emma").get_by_title("Yours").locator(".avatar")).to_have_attribute(
+        "data-initial", "B"
+    )
     until = (datetime.now(UTC) + timedelta(days=2)).isoformat()
     snooze = {"act": "snooze", "until": until, "msg": "Ask the carrier"}
     ben.request(case, {**snooze, "seen": account, "seq": 1})
