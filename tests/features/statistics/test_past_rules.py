@@ -7,7 +7,7 @@ from unittest import mock
 import pytest
 
 from tests.settings.admin import admin_node
-from tests.store.settings.test_past_rules import with_target
+from tests.store.settings.targets import with_target
 from tests.store.stores import TempSqlite, draft, store_draft
 from zmqchat.cluster.peers import Peers
 from zmqchat.config.sections.desk import AnswerTargets, DeskConfig

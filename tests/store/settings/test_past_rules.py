@@ -6,10 +6,10 @@ from unittest import mock
 
 import pytest
 
+from tests.store.settings.targets import with_target
 from tests.store.stores import draft, opened, store_draft
 from tests.support.client import DESK
 from zmqchat.config import Auth, Config
-from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.support import Hours, Support
 from zmqchat.config.targets import DeadlineRules
@@ -20,10 +20,6 @@ from zmqchat.store.settings import past_rules
 HOUR_MS = 3_600_000
 MONDAY_MS = int(datetime.datetime(2026, 3, 2, tzinfo=datetime.UTC).timestamp()) * 1000
 DEFAULTS = DeadlineRules(Config(nodes=[]))
-
-
-def with_target(chat_s):
-    return Config(nodes=[], desk=DeskConfig(targets=AnswerTargets(chat_s=chat_s)))
 
 
 async def record(store, at_ms, config):
