@@ -238,7 +238,7 @@ def _cpu_ticks(pid: int) -> int:
 
 @pytest.mark.usefixtures("mail_servers")
 def test_memory(tmp_path: Path) -> None:
-    figures = _measured(tmp_path, "--only", "memory", "--quick")
+    figures = _measured(tmp_path, "--only", "memory", "--quick", "--seconds", "0.2")
     assert figures["memory_rise"]["fetched_mail_mib"]["median"] > 0  # it starts the parser
     together = figures["memory_together"]
     assert together["peak_mib"]["median"] >= together["after_mib"]["median"] > 0
