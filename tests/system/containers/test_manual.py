@@ -32,12 +32,10 @@ def has_unused_docker():
 
 
 def prepare_podman(old_source):
-    for program in ("podman", "runc", "iptables", "debootstrap", "docker-compose"):
+    for program in ("podman", "runc", "iptables", "debootstrap", "docker-compose", "micromamba"):
         require_program(program)
-    if sys.version_info[:2] != (3, 11):
-        pytest.skip("needs Python 3.11")  # to download the image's wheels
     store = CACHE / "containers"
-    subprocess.run((PODMAN / "download", store, sys.executable, old_source), check=True)
+    subprocess.run((PODMAN / "download", store, old_source), check=True)
     return (str(PODMAN / "run"), str(store))
 
 

@@ -19,6 +19,12 @@ chroot root apt-get install --yes --download-only --no-install-recommends python
 echo 'Acquire::Retries "0";' >root/etc/apt/apt.conf.d/offline
 rm root/usr/sbin/policy-rc.d
 
+# As in "Python on older systems" of the manual. Earlier releases use Debian's Python.
+micromamba create --quiet --yes --prefix "$PWD/root/opt/python3.14" --relocate-prefix /opt/python3.14 \
+    --channel conda-forge python=3.14
+ln -s /opt/python3.14/bin/python3.14 root/usr/local/bin/
+ln -sf /etc/ssl/certs/ca-certificates.crt root/opt/python3.14/ssl/cert.pem # to trust Pebble
+
 echo server >root/etc/hostname
 echo '127.0.0.1 localhost server' >root/etc/hosts
 : >root/etc/resolv.conf

@@ -12,9 +12,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.support.processes import CACHE, ROOT
-from tests.support.wheels import PIP, build_sdist, copy_source
+from tests.support.wheels import build_sdist, copy_source
 
 HERE = Path(__file__).parent
+PYTHON, DEBIAN_PYTHON = "3.14", "3.11"  # both are in the image
 
 
 def system_image() -> Path:
@@ -29,23 +30,32 @@ def write_supplies(disk: Path, old_source: Path | None) -> None:
         files = Path(scratch, "files")
         shutil.copytree(HERE / "guest", files / "guest")
         shutil.copy(build_sdist(copy_source(Path(scratch, "source"))), files)
-        shutil.copytree(_dependencies(ROOT), files / "wheels")
+        shutil.copytree(_dependencies(ROOT, PYTHON), files / "wheels")
         if old_source:
             shutil.copytree(old_source, files / "old")
-            shutil.copytree(_dependencies(old_source), files / "wheels", dirs_exist_ok=True)
+            old_wheels = _dependencies(old_source, DEBIAN_PYTHON)
+            shutil.copytree(old_wheels, files / "wheels", dirs_exist_ok=True)
         _run("mkfs.ext4", "-qF", "-d", files, disk, "1G")
 
 
-def _dependencies(source: Path) -> Path:
-    """Return a folder with the wheels that installing a source needs."""
+def _dependencies(source: Path, python: str) -> Path:
+    """Return a folder with the wheels that installing a source needs on a version of Python."""
     constraints = source / "constraints.txt"
     parser = configparser.ConfigParser()
     parser.read(source / "setup.cfg")
     extras = parser["options.extras_require"]  # older releases have no s3
     needed = parser["options"]["install_requires"] + extras["mysql"] + extras.get("s3", "")
-    wheel = (*PIP, "wheel", "--constraint", constraints, "setuptools", *needed.strip().splitlines())
-    key = needed + constraints.read_text()
-    return _cached("wheels", key, lambda folder: _run(*wheel, "--wheel-dir", folder))
+    wheel = ("wheel", "--constraint", constraints, "setuptools", *needed.strip().splitlines())
+
+    def fill(folder: Path) -> None:
+        with tempfile.TemporaryDirectory() as scratch:
+            prefix = f"{scratch}/python"
+            _run(
+                "micromamba", "create", "-qy", "-p", prefix, "-c", "conda-forge", f"python={python}"
+            )
+            _run(f"{prefix}/bin/python", "-m", "pip", "--quiet", *wheel, "--wheel-dir", folder)
+
+    return _cached("wheels", python + needed + constraints.read_text(), fill)
 
 
 def _cached(name: str, key: str, fill: Callable[[Path], None]) -> Path:

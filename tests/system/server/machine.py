@@ -10,7 +10,6 @@ import secrets
 import shutil
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -29,9 +28,9 @@ KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmap
 def missing_requirement() -> str | None:
     if os.geteuid() != 0:
         return "root"
-    if (platform.machine(), sys.version_info[:2]) != ("x86_64", (3, 11)):
-        return "Python 3.11 on x86_64"  # to download the wheels for Debian 12
-    programs = (QEMU, "debootstrap", "mkfs.ext4")
+    if platform.machine() != "x86_64":
+        return "x86_64"  # to download the machine's wheels
+    programs = (QEMU, "debootstrap", "mkfs.ext4", "micromamba")
     return next((name for name in programs if not shutil.which(name)), None)
 
 

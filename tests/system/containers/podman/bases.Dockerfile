@@ -7,14 +7,18 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/fast && \
     >/etc/apt/apt.conf.d/offline
 
 FROM debian AS slim
-RUN --mount=type=bind,source=packages,target=/packages \
-    apt-get -qq install ca-certificates netbase python3-venv && python3 -m venv /usr/local
+RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install ca-certificates netbase
+ARG VERSION
+COPY pythons/$VERSION /opt/python
+# The official images trust the system's authorities.
+RUN ln -sf /etc/ssl/certs/ca-certificates.crt /opt/python/ssl/cert.pem && \
+    /opt/python/bin/python -m venv /usr/local
 # There is no network, so the packages that our image installs wait in apt's cache.
 RUN --mount=type=bind,source=packages,target=/mnt mkdir -p /packages/partial && cd /mnt && \
     cp $(apt-get -qq install --print-uris restic openssh-client | cut -d ' ' -f 2) /packages
 
 FROM slim AS python
-RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install gcc python3-dev
+RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install gcc libc6-dev
 COPY wheels /supplies
 RUN printf '[global]\nno-index = yes\nfind-links = /supplies\ncompile = no\n' >/etc/pip.conf
 

@@ -22,7 +22,7 @@ PATH = os.pathsep.join(
 PROGRAMS = (
     *("kube-apiserver", "kubelet", "kubectl", "etcd", "traefik"),
     *("containerd", "runc", "iptables", "ip", f"{layout.CNI_PLUGINS}/bridge"),
-    *("podman", "debootstrap", "openssl"),
+    *("podman", "debootstrap", "micromamba", "openssl"),
 )
 ENVIRONMENT = {
     "PATH": PATH,
@@ -41,8 +41,6 @@ def find_obstacle():
         return f"{missing[0]} is missing"
     if os.geteuid() != 0 or subprocess.run(("unshare", "--mount", "--net", "true")).returncode:
         return "needs root and namespaces"
-    if sys.version_info[:2] != (3, 11):
-        return "needs Python 3.11"  # to download the image's wheels
     return None
 
 

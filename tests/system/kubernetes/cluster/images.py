@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import subprocess
-import sys
 
 from tests.support.processes import CACHE, ROOT
 from tests.system.kubernetes.cluster import layout
@@ -14,7 +13,7 @@ STORE = CACHE / "containers"
 BUILD = f"""
     docker build --tag {layout.IMAGE} --file docs/deploy/Dockerfile .
     docker tag {layout.IMAGE} {layout.NEXT_IMAGE}
-    printf 'FROM python:3.11-slim\\nUSER 65535\\nENTRYPOINT ["sleep", "infinity"]' >/run/Dockerfile
+    printf 'FROM python:3.14-slim\\nUSER 65535\\nENTRYPOINT ["sleep", "infinity"]' >/run/Dockerfile
     docker build --tag {layout.IDLE_IMAGE} --file /run/Dockerfile docs/deploy
     rm -f "$1"
     docker save --multi-image-archive --output "$1" \\
@@ -25,6 +24,6 @@ BUILD = f"""
 def build(source=ROOT):
     """Build them from a checkout, and save them for the cluster's start."""
     layout.FOLDER.mkdir(parents=True, exist_ok=True)
-    subprocess.run((PODMAN / "download", STORE, sys.executable), check=True)
+    subprocess.run((PODMAN / "download", STORE), check=True)
     argv = (PODMAN / "run", STORE, "bash", "-ec", BUILD, "build", layout.IMAGES)
     subprocess.run(argv, cwd=source, check=True)
