@@ -130,7 +130,7 @@ class MailDocumentHandler(StoredMailHandler):
         is_readable = mail.has_original and mail.envelope.problem is None
         excerpt = Excerpt(mail.row, mail.envelope.original_bytes)
         reader = self.services.store.open_files()
-        document = await self._make_document(excerpt) if is_readable else b""
+        document = await self._make_document(excerpt, mail.mailbox) if is_readable else b""
         pieces = await asyncio.to_thread(excerpt.place_pictures, document)
         del document
         for picture in (piece for piece in pieces if isinstance(piece, Picture)):
@@ -149,7 +149,7 @@ class MailDocumentHandler(StoredMailHandler):
                     for start in range(0, len(piece), CHUNK_BYTES):
                         await self.send(piece[start : start + CHUNK_BYTES])
 
-    async def _make_document(self, excerpt: Excerpt) -> bytes:
+    async def _make_document(self, excerpt: Excerpt, mailbox_id: str) -> bytes:
         store, lock = self.services.store, self.services.component(DocumentLock)
         budget = store.file_budget
         with contextlib.suppress(_NeedsBucketError):
@@ -157,20 +157,21 @@ class MailDocumentHandler(StoredMailHandler):
                 raw = await excerpt.read(FileReader(store.read, _refuse))
                 if budget.has_room(len(raw)):
                     async with budget.reserve(len(raw)):
-                        return await self._clean(raw)
+                        return await self._clean(raw, mailbox_id)
                 del raw
         async with lock.waiting:
             raw = await excerpt.read(store.open_files())
             async with budget.reserve(len(raw)), lock:
-                return await self._clean(raw)
+                return await self._clean(raw, mailbox_id)
 
-    async def _clean(self, raw: bytes) -> bytes:
+    async def _clean(self, raw: bytes, mailbox_id: str) -> bytes:
         if not raw:
             return b""
-        parser = self.services.component(Intake).parser
+        intake = self.services.component(Intake)
+        parser, language = intake.parser, intake.get_language(mailbox_id)
         mask_cards = self.services.store.transactions.masks_card_numbers
         try:
-            return await parser.make_document(raw, mask_cards=mask_cards) or b""
+            return await parser.make_document(raw, mask_cards=mask_cards, language=language) or b""
         except OSError as error:
             raise Refused(ErrorCode.UNAVAILABLE) from error
 

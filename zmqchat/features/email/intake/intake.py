@@ -71,7 +71,7 @@ class Intake:
         Raises `SenderFloodError` far beyond the sender's quota.
         """
         async with self._take_turn(len(raw)):
-            mail = await self._parse(raw, size)
+            mail = await self._parse(raw, mailbox.id, size)
             arrival = await self._make_arrival(mail, mailbox, self._services.config.mailboxes)
             arrival = arrival._replace(position=position, received_ms=received_ms)
             if shared_links.may_quote_link(arrival.mail):  # also a duplicate, with other copies
@@ -91,7 +91,7 @@ class Intake:
     ) -> IntakeResult:
         """Like `receive`, for a mail in the Sent folder. Only an answer to a customer is stored."""
         async with self._take_turn(len(raw)):
-            arrival = await self._make_arrival(await self._parse(raw, size), mailbox)
+            arrival = await self._make_arrival(await self._parse(raw, mailbox.id, size), mailbox)
             if await self._store.read(imported.is_known, arrival.mail.identity):
                 return IntakeResult.DUPLICATE
             return (await self._store_or_placeholder(arrival._replace(is_in_sent=True))).result
@@ -133,14 +133,22 @@ class Intake:
                 await store.write(repacking.replace_chunks, row, chunks)
         return committed.customer
 
-    async def _parse(self, raw: RawMail, size: int = 0) -> Mail:
-        hosts = self._list_hosts()
+    async def _parse(self, raw: RawMail, mailbox_id: str, size: int = 0) -> Mail:
+        hosts, language = self._list_hosts(), self.get_language(mailbox_id)
         mask_cards = self._store.transactions.masks_card_numbers
-        mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
+        mail = await self.parser.parse(
+            raw, mask_cards=mask_cards, hosts=hosts, size=size, language=language
+        )
         if mail.problem not in (None, MailProblem.TOO_LARGE):
             original = await read_raw(raw, len(raw))  # it is not cleaned, so only admins get it
             mail = replace(mail, original=original)
         return mail
+
+    def get_language(self, mailbox_id: str) -> str:
+        """Return the language of a mailbox's site, which helps to detect a mail's charset."""
+        config = self._services.config
+        site = next((one.site for one in config.mailboxes if one.id == mailbox_id), None)
+        return config.site_languages(site)[0]
 
     def _list_hosts(self) -> Sequence[str]:
         return self._services.config.public_hosts(self._services.outbound.mailer.base_url)
@@ -172,7 +180,7 @@ class Intake:
             with self._open_spool() as raw:
                 async for chunk in chunks:
                     raw.write(chunk)
-                mail = replace(await self._parse(raw), original=b"")
+                mail = replace(await self._parse(raw, aside.mailbox), original=b"")
                 return replace(mail, original=await read_raw(raw, len(raw)))
         return Mail(
             identity="",

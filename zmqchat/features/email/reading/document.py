@@ -47,9 +47,10 @@ _CSS_REQUEST = re.compile(r"\\|(?<=@)import|(?:url|src|image|image-set)(?=\()", 
 _REPLY_KEY = re.compile(r"(?:\+|%2b|(?<=z[mr])\.)[0-9a-f]{24}(?=@|%40)", re.IGNORECASE)
 
 
-def make_document(raw: bytes, *, mask_cards: bool) -> bytes:
+def make_document(raw: bytes, *, mask_cards: bool, language: str = "") -> bytes:
     """Return a complete page, or nothing if the mail has no HTML, or too much."""
     root = split_mail(raw)
+    root.set_language(language)
     Cleaner(mask_cards=mask_cards, hosts=()).clean(root)  # masking may be newer than the mail
     parts = list_bodies(root)
     sources = [to_html(part) for part in parts] if has_html(parts) else []

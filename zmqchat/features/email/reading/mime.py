@@ -54,6 +54,13 @@ class Part:
     parameters: dict[str, str] = dataclasses.field(default_factory=dict)
     content: bytes = b""  # without the transfer encoding
     children: list[Part] = dataclasses.field(default_factory=list)
+    language: str = ""  # helps to detect a charset that is not declared
+
+    def set_language(self, default: str) -> None:
+        """Give this part and those within it their declared language, or else ``default``."""
+        self.language = self.get("content-language") or default
+        for child in self.children:
+            child.set_language(self.language)
 
     def get_all(self, name: str, decode: Decoder = decode_text) -> list[str]:
         return [self.decode(value, decode) for key, value in self.headers if key.lower() == name]
@@ -73,9 +80,10 @@ class Part:
     def decode(self, value: bytes, decode: Decoder = decode_text) -> str:
         """Unfold a header value, and decode raw 8-bit text in it, in the body's legacy charset."""
         charset = "" if value.isascii() or self.charset in ("utf-8", "utf8") else self.charset
-        if charset and _has_raw_key(value):
-            decode = decode_key
-        return decode(value.translate(None, b"\r\n"), charset).strip()
+        unfolded = value.translate(None, b"\r\n")
+        if decode is decode_key or (charset and _has_raw_key(value)):
+            return decode_key(unfolded, charset).strip()
+        return decode_text(unfolded, charset, self.language).strip()
 
     @property
     def charset(self) -> str:

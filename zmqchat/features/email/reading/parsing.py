@@ -45,10 +45,13 @@ _THREAD_INDEX = re.compile(rf"[A-Za-z0-9+/=]{{1,{limits.MAX_ID_CHARS}}}")
 _SIGNATURE_ONLY = re.compile(r"\s*--[ \t]*\n(?!.*\n>)", re.DOTALL)
 
 
-def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = ()) -> Mail:
+def parse_mail(
+    raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (), language: str = ""
+) -> Mail:
     """Read a mail. One that exceeds a limit, or is no mail, gets a record with a problem.
 
-    ``hosts`` are the host names in our own links; see `remove_links`.
+    ``hosts`` are the host names in our own links; see `remove_links`. ``language`` is the one in
+    which most mail is expected; see `Part.set_language`.
     """
     try:
         if len(raw) > limits.MAX_MAIL_BYTES:
@@ -62,6 +65,7 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
 
     identity = _make_identity(root, [_hash_content(part) for part in root.walk() if part.content])
     unwrap(root)
+    root.set_language(language)
     cleaner = Cleaner(mask_cards=mask_cards, hosts=hosts)
     cleaner.clean(root)
     mail = _read_headers(root, identity)

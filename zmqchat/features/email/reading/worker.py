@@ -45,6 +45,7 @@ class ParseRequest(msgspec.Struct, frozen=True):
     context: ReplyContext | None = None  # if set, the bytes are a text that is only folded
     as_document: bool = False  # if set, the response's original is the mail as safe HTML
     as_layout: bool = False  # if set, the bytes are a `LayoutSource`
+    language: str = ""
 
 
 class MailParser:
@@ -61,14 +62,22 @@ class MailParser:
         return self._process.pid if self._process else None
 
     async def parse(
-        self, raw: RawMail, *, mask_cards: bool = False, hosts: Sequence[str] = (), size: int = 0
+        self,
+        raw: RawMail,
+        *,
+        mask_cards: bool = False,
+        hosts: Sequence[str] = (),
+        size: int = 0,
+        language: str = "",
     ) -> Mail:
         """Read a mail; a bad one gets a record with a problem.
 
         For a mail that is too large to fetch, pass its headers and its ``size``. ``hosts`` are the
         host names in our own links. Raises `OSError` if the worker cannot run: try again later.
         """
-        request = ParseRequest(mask_cards, hosts, limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES)
+        request = ParseRequest(
+            mask_cards, hosts, limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES, language=language
+        )
         if max(size, len(raw)) > limits.MAX_MAIL_BYTES:
             request = replace(request, problem=MailProblem.TOO_LARGE)
             raw = await read_raw(raw, limits.MAX_HEADER_BYTES)
@@ -110,10 +119,15 @@ class MailParser:
         except OSError as error:
             return error
 
-    async def make_document(self, raw: bytes, *, mask_cards: bool) -> bytes | None:
+    async def make_document(self, raw: bytes, *, mask_cards: bool, language: str) -> bytes | None:
         """Return a stored original as safe HTML, or None if that exceeds a limit."""
         request = ParseRequest(
-            mask_cards, (), limits.MAX_DOCUMENT_S, limits.MAX_WORKER_BYTES, as_document=True
+            mask_cards,
+            (),
+            limits.MAX_DOCUMENT_S,
+            limits.MAX_WORKER_BYTES,
+            as_document=True,
+            language=language,
         )
         async with self._in_use():
             result = await self._ask(request, raw)

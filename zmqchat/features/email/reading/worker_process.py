@@ -66,7 +66,9 @@ def _serve(requests: IO[bytes], responses: IO[bytes]) -> None:
 
 def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
     if request.as_document:
-        document = make_document(read_frame(requests), mask_cards=request.mask_cards)
+        document = make_document(
+            read_frame(requests), mask_cards=request.mask_cards, language=request.language
+        )
         return Mail(identity="", original=document)
     if request.as_layout:
         return Mail(identity="", presentation=_present(request, read_frame(requests)))
@@ -75,7 +77,12 @@ def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
         return Mail(identity="", text=parts.text, folded=parts.folded, words=words)
     if request.problem is not None:
         return describe_unread(read_frame(requests), request.problem, mask_cards=request.mask_cards)
-    return parse_mail(read_frame(requests), mask_cards=request.mask_cards, hosts=request.hosts)
+    return parse_mail(
+        read_frame(requests),
+        mask_cards=request.mask_cards,
+        hosts=request.hosts,
+        language=request.language,
+    )
 
 
 def _present(request: ParseRequest, data: bytes) -> Presentation:

@@ -18,6 +18,7 @@ class BlockingMailParser:
         self._parser: MailParser | None = None
         self._mask_cards = config.masking.card_numbers
         self._hosts = config.public_hosts(config.mail.url)
+        self._language = config.site_languages(None)[0]
 
     def parse(self, raw: bytes, size: int) -> Mail:
         self._parser = parser = self._parser or MailParser()
@@ -25,7 +26,13 @@ class BlockingMailParser:
 
         async def parse() -> None:  # without a result, which `Runner` would format as text
             parsed.append(
-                await parser.parse(raw, mask_cards=self._mask_cards, hosts=self._hosts, size=size)
+                await parser.parse(
+                    raw,
+                    mask_cards=self._mask_cards,
+                    hosts=self._hosts,
+                    size=size,
+                    language=self._language,
+                )
             )
 
         try:
