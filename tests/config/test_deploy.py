@@ -82,6 +82,11 @@ def test_systemd_never_gives_up(name: str) -> None:
     assert unit(name)["Unit"]["StartLimitIntervalSec"] == "0"
 
 
+def test_a_nodes_temporary_files_are_on_a_writable_disk() -> None:
+    service = unit("zmqchat@.service")["Service"]
+    assert (service["Environment"], service["PrivateTmp"]) == ("TMPDIR=/var/tmp", "yes")
+
+
 def test_example_server_is_monitored() -> None:
     """Prometheus scrapes each node of server.yaml, by the name in its certificate."""
     nodes = config.load(DEPLOY / "server.yaml", {}).nodes
