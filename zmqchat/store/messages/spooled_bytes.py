@@ -40,6 +40,11 @@ class SpooledBytes:
     def __len__(self) -> int:
         return self._size
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether a write has failed, so that further ones are useless."""
+        return bool(self._failure)
+
     def write(self, data: bytes | memoryview) -> None:
         self._size += len(data)
         if self._failure:

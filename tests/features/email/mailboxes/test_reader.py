@@ -24,6 +24,7 @@ from zmqchat.features.email.reading import limits
 from zmqchat.store.channels import receipts
 from zmqchat.store.db import key_values
 from zmqchat.store.jobs import leases, restore_hold
+from zmqchat.store.messages import spooled_bytes
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.desk import WaitMarkTable
 
@@ -291,3 +292,24 @@ async def test_large_mail_and_wrong_sizes(tmp_path, box, mail_servers, monkeypat
             box.put(make_mail("end", padding=padding))
         *_, first, second, last = await eventually(shop.texts, lambda texts: len(texts) == 7)
         assert first == second != last == "end"
+
+
+async def test_a_download_ends_when_it_cannot_be_written(tmp_path, box, monkeypatch):
+    monkeypatch.setattr(imap, "PIECE_BYTES", 1000)
+    monkeypatch.setattr(spooled_bytes, "MAX_MEMORY_BYTES", 1500)
+    monkeypatch.setattr(reader, "MAX_STORE_ATTEMPTS", 10_000)
+    folder, sizes, receive = tmp_path / "spool", [], Intake.receive
+    monkeypatch.setattr(reader, "get_temporary_folder", lambda _: folder)
+
+    async def record_size(intake, mailbox, raw, **options):
+        sizes.append(len(raw))
+        return await receive(intake, mailbox, raw, **options)
+
+    monkeypatch.setattr(Intake, "receive", record_size)
+    async with open_shop(tmp_path) as shop:
+        await shop.add(box)
+        box.put(make_mail("large", padding=20_000))
+        await until("an attempt", lambda: bool(sizes), lambda: sizes)
+        folder.mkdir()
+        await shop.expect("large")
+        assert sizes[0] == 2000 < 20_000 < sizes[-1]

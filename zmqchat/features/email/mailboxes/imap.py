@@ -221,7 +221,8 @@ class ImapSession:
         return max(len(mail), size or 0) if len(mail) > limits.MAX_MAIL_BYTES else len(mail)
 
     def _download_pieces(self, uid: int, size: int, mail: SpooledBytes) -> None:
-        while len(mail) != size and len(mail) <= limits.MAX_MAIL_BYTES:
+        # A mail that cannot be written is fetched again, and providers limit the daily download.
+        while len(mail) != size and len(mail) <= limits.MAX_MAIL_BYTES and not mail.has_failed:
             piece = _find_content(self._fetch(uid, f"BODY.PEEK[]<{len(mail)}.{PIECE_BYTES}>"))
             # A longer piece: the server ignores the range. None: the size is wrong, or the server
             # has failed, and a range cannot show which.
