@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import suppress
 from email.message import Message
 from urllib.parse import unquote
 
@@ -177,8 +176,6 @@ class WeChatMessenger(Messenger):
 
 def _read_file_name(disposition: str) -> str:
     """Accept raw UTF-8, percent escapes and RFC 5987."""
-    with suppress(UnicodeError):
-        disposition = disposition.encode("latin-1").decode()
     headers = Message()
     headers["Content-Disposition"] = disposition
     return unquote(headers.get_filename(""))
