@@ -17,6 +17,20 @@ from tests.support.messengers.service import Fault, MockFile, MockService, Reque
 Json = dict[str, Any]
 
 BOT = {"id": 7_000_000_001, "is_bot": True, "first_name": "Shop", "username": "example_shop_bot"}
+BOT_ABILITIES = (  # only getMe returns these
+    "can_join_groups",
+    "can_read_all_group_messages",
+    "supports_guest_queries",
+    "supports_inline_queries",
+    "needs_inline_query_location",
+    "can_connect_to_business",
+    "has_main_web_app",
+    "has_topics_enabled",
+    "allows_users_to_create_topics",
+    "has_topic_sidebar",
+    "can_manage_bots",
+    "supports_join_request_queries",
+)
 FIRST_USER = 2**51
 MAX_DOWNLOAD_BYTES = 20 * 2**20
 _FILE_FIELDS = ("photo", "voice", "audio", "video", "document")
@@ -133,7 +147,7 @@ class MockTelegram(MockService):
             return self._check(fields) or self._edit(fields)
         webhook = {"url": self.webhook, "has_custom_certificate": False, "pending_update_count": 0}
         return {
-            "getMe": lambda: BOT,
+            "getMe": lambda: BOT | dict.fromkeys(BOT_ABILITIES, False),
             "getWebhookInfo": lambda: webhook,
             "getUpdates": self._get_updates,
             "getFile": self._get_file,
