@@ -12,6 +12,7 @@ class Proxy:
         self.url = ""
         self.requests = []
         self.statuses = []
+        self.headers = ""  # of its responses
         self._tasks = set()
 
     @property
@@ -33,7 +34,7 @@ class Proxy:
             if status == 0:
                 await reader.read()
             elif status is not None:
-                writer.write(f"HTTP/1.1 {status} So\r\n\r\n".encode())
+                writer.write(f"HTTP/1.1 {status} So\r\n{self.headers}\r\n".encode())
             if status == 200:
                 remote = await asyncio.open_connection("127.0.0.1", self.port)
                 await asyncio.gather(_copy(reader, remote[1]), _copy(remote[0], writer))

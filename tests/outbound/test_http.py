@@ -5,6 +5,7 @@ import contextlib
 import socket
 import subprocess
 import sys
+import threading
 
 import pytest
 from aiohttp import web
@@ -12,6 +13,7 @@ from aiohttp.test_utils import RawTestServer
 
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
+from zmqchat.outbound import addresses
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, Upload
 from zmqchat.outbound.http_session import _Guard
 
@@ -87,7 +89,8 @@ async def test_cancelling_a_long_poll_closes_its_connection():
     assert poll.cancelled()
 
 
-async def test_a_cancelled_request_closes_its_connection_at_any_step(monkeypatch):
+@pytest.fixture
+def sockets(monkeypatch):
     sockets, create = [], _Guard.create_socket
 
     def record(*args):
@@ -95,6 +98,22 @@ async def test_a_cancelled_request_closes_its_connection_at_any_step(monkeypatch
         return sockets[-1]
 
     monkeypatch.setattr(_Guard, "create_socket", record)
+    return sockets
+
+
+async def test_an_upload_that_the_server_stops_reading_closes_its_connection(sockets):
+    async def handle(_, writer):
+        writer.write(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+        await done.wait()
+
+    done = asyncio.Event()
+    async with serving(handle) as url, contextlib.AsyncExitStack() as stack:
+        stack.callback(done.set)
+        assert (await fetch(url, body=bytes(2**25))).status == 413
+        await until("a closed socket", lambda: sockets[0].fileno() < 0, lambda: None)
+
+
+async def test_a_cancelled_request_closes_its_connection_at_any_step(sockets):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         for steps in range(12):
             request = asyncio.create_task(fetch(f"http://127.0.0.1:{silent.getsockname()[1]}"))
@@ -126,6 +145,28 @@ async def test_a_silent_address_is_overtaken(monkeypatch):
             resolve_to(monkeypatch, full.getsockname()[1], server.port)
             response = await fetch("http://müller.example/a%2Fb%7E/../ö?c=%3A+d#e")
     assert response.body == b"xn--mller-kva.example /a%2Fb%7E/../%C3%B6?c=%3A+d"
+
+
+async def test_a_hanging_lookup_is_shared_and_delays_no_other_host(monkeypatch):
+    asked, resume = [], threading.Event()
+
+    def resolve(host, port, *_):
+        asked.append(host)
+        if host == "slow.example":
+            resume.wait(PATIENCE_S)
+        return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
+
+    monkeypatch.setattr(addresses, "RESOLVE_TIMEOUT_S", 600)
+    async with RawTestServer(greet) as server, CheckedHttpClient(internal=True) as client:
+        await client.fetch(str(server.make_url("/")))  # imports the session
+        monkeypatch.setattr(socket, "getaddrinfo", resolve)
+        urls = [f"http://{name}.example:{server.port}/" for name in ("slow", "slow", "quick")]
+        *slow, quick = (asyncio.create_task(client.fetch(url, timeout_s=600)) for url in urls)
+        await quick
+        assert not any(request.done() for request in slow)
+        resume.set()
+        await asyncio.gather(*slow)
+    assert sorted(asked) == ["quick.example", "slow.example"]
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "[::ffff:127.0.0.1]", "crm.example", "0x7f.1"])

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import select
 import socket
 import ssl
 import struct
@@ -23,10 +22,9 @@ TIMED_OUT = b"HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n"
 
 @pytest.fixture(autouse=True)
 def _long_intervals(monkeypatch):
-    for name in ("UNREPEATABLE_MAX_IDLE_S", "CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
+    for name in ("CONNECT_TIMEOUT_S", "REQUEST_TIMEOUT_S"):
         monkeypatch.setattr(http, name, 600)
     monkeypatch.setattr(http_connector, "MAX_IDLE_S", 600)
-    monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 600)
     monkeypatch.setattr(http_session, "DRAIN_TIMEOUT_S", 600)
 
 
@@ -108,22 +106,20 @@ async def test_other_posts_are_never_sent_twice(tls):
     assert server.requests == [0, 0, 1, 1]
 
 
-async def test_other_posts_avoid_a_connection_that_may_time_out(monkeypatch):
-    monkeypatch.setattr(http, "UNREPEATABLE_MAX_IDLE_S", 0)
-    async with serving() as (server, client):
-        for body in (None, None, b""):
-            await client.fetch(server.url, body=body)
-    assert server.requests == [0, 0, 1]
+async def test_a_connection_that_may_time_out_is_closed(monkeypatch, tls):
+    monkeypatch.setattr(http_connector, "MAX_IDLE_S", 0.01)
+    async with serving(tls=tls) as (server, client):
+        await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
+        await server.until_open(0)
 
 
-async def test_a_closed_connection_is_detected_before_the_event_loop_runs(tls):
+async def test_a_connection_that_the_server_has_closed_is_replaced(tls):
     async with serving(tls=tls) as (server, client):
         await client.fetch(server.url)
-        with server.writers[0].get_extra_info("socket").dup() as accepted:
-            accepted.shutdown(socket.SHUT_WR)
-        (idle,) = client._session._direct.connector._idle
-        select.select([idle.transport.get_extra_info("socket")], [], [])
-        await client.fetch(server.url, body=b"")
+        server.writers[0].write(TIMED_OUT)
+        server.writers[0].close() if tls else server.writers[0].write_eof()
+        await server.writers[0].wait_closed()  # the client has closed its end too
+        assert (await client.fetch(server.url, body=b"")).status == 200
     assert server.requests == [0, 1]
 
 
@@ -151,15 +147,11 @@ async def test_an_unwanted_body_that_stalls_is_no_failure(monkeypatch):
 
 
 async def test_a_server_that_serves_one_connection_at_a_time(monkeypatch):
-    monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 0.01)
+    monkeypatch.setattr(http_connector, "MAX_IDLE_S", 0.01)
     async with serving() as (server, client):
         server.slots = asyncio.Semaphore(1)
-        await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
-        monkeypatch.setattr(http_connector, "OVERDUE_AFTER_S", 600)
-        for _ in range(2):
-            await client.fetch(server.url)
-    assert server.requests[:3] == [0, 1, 2]
-    assert server.requests[3] == server.requests[4]
+        responses = await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
+    assert [response.body for response in responses] == [b"ok"] * 3
 
 
 async def test_a_body_that_ends_with_its_connection(tls):
@@ -201,26 +193,6 @@ async def test_a_connection_serves_only_its_origin_and_its_client():
                 await strict.fetch(server.url)
         await client.close()
     assert (server.requests, other.requests) == ([0, 0], [0])
-
-
-@pytest.mark.parametrize(
-    ("limit", "value", "kept"),
-    [("MAX_IDLE_CONNECTIONS", 2, 2), ("MAX_IDLE_S", 0.01, 0)],
-)
-async def test_limits(monkeypatch, limit, value, kept):
-    monkeypatch.setattr(http_connector, limit, value)
-    async with serving() as (server, client):
-        await asyncio.gather(*(client.fetch(server.url) for _ in range(3)))
-        await server.until_open(kept)
-
-
-async def test_an_old_connection_is_replaced(monkeypatch):
-    monkeypatch.setattr(http_connector, "MAX_AGE_S", 0)
-    async with serving() as (server, client):
-        for _ in range(2):
-            await client.fetch(server.url)
-        await server.until_open(1)
-    assert server.requests == [0, 1]
 
 
 async def test_a_late_unwanted_body_keeps_its_connection():

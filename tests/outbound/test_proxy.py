@@ -8,6 +8,8 @@ from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
+from aiohttp import web
+from aiohttp.test_utils import RawTestServer
 
 from tests.outbound.hooks import Hook
 from tests.outbound.proxy import Proxy
@@ -17,7 +19,7 @@ from tests.web.one_node import one_node
 from zmqchat.config import GroupChatConfig, OutgoingProxy, Webhook, load
 from zmqchat.errors import ConfigError
 from zmqchat.features.alerts.delivery import AlertDelivery
-from zmqchat.outbound import addresses, http
+from zmqchat.outbound import addresses, http, http_connector
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.outbound import probe
 from zmqchat.store.db.health import ServiceId
@@ -88,6 +90,25 @@ async def test_plain_http_is_tunnelled_too(tmp_path, monkeypatch):
     assert base64.b64encode(b"me:secret").decode() in proxy.requests[1]
     assert [post.headers["Host"] for post in hook.posts] == [f"crm.example:{proxy.port}"] * 2
     assert "Proxy-Authorization" not in hook.posts[0].headers
+
+
+async def test_an_open_tunnel_is_reused_but_each_host_is_checked(monkeypatch):
+    seen = []
+
+    async def record(request):
+        seen.append((request.raw_path, "Proxy-Authorization" in request.headers))
+        return web.Response()
+
+    monkeypatch.setattr(http_connector, "MAX_IDLE_S", 600)
+    monkeypatch.setenv("ZMQCHAT_PROXY_PASSWORD", "secret")
+    async with RawTestServer(record) as server, Proxy(server.port).serving() as proxy:
+        proxy.headers = "Content-Length: 0\r\n"  # else aiohttp keeps no such tunnel
+        settings = OutgoingProxy(proxy.url.replace("//", "//me@"))
+        async with CheckedHttpClient(internal=False, proxy=settings) as client:
+            for _ in range(2):
+                assert (await client.request("http://crm.example/a", b"", {}, 0)).ok
+            assert (await client.request(proxy.url, None, {}, 0)).reason == "not_public"
+    assert (proxy.targets, seen) == (["127.9.0.1:80"], [("/a", False)] * 2)
 
 
 @pytest.mark.parametrize("by_name", [False, True])

@@ -8,19 +8,18 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
-import functools
 import ipaddress
 import os
 import socket
 import ssl
+import weakref
 from typing import Any
-
-from tornado.netutil import Resolver
 
 from zmqchat.tasks import retrieve_exception
 from zmqchat.timeouts import scaled
 
 RESOLVE_TIMEOUT_S = scaled(4.0)
+MAX_LOOKUPS = 64  # at once; each has a thread
 CLOSED = "the connection was closed"
 
 
@@ -32,32 +31,27 @@ class NotPublicError(OSError):
         super().__init__(f"{host}{note} is not public; allow it with internal: true in nodes.yaml")
 
 
-class CheckedResolver(Resolver):
-    """Resolves one host to the addresses that are allowed.
+class CheckedResolver:
+    """Resolves hosts to the addresses that are allowed; ``internal`` allows all.
 
-    Lookups run on a dedicated thread and are shared by concurrent requests, so that an unresponsive
-    name server delays nothing else.
+    Concurrent requests for a host share one lookup, which has a thread of its own, so that an
+    unresponsive name server delays nothing else.
     """
 
-    def initialize(self, *, internal: bool) -> None:
-        """``internal`` allows addresses that are not public."""
+    def __init__(self, *, internal: bool) -> None:
         self._allows_internal = internal
-        self._pool = concurrent.futures.ThreadPoolExecutor(1, "outbound-names")
-        self._lookup: asyncio.Future[list[Any]] | None = None
+        self._pool = concurrent.futures.ThreadPoolExecutor(MAX_LOOKUPS, "outbound-names")
+        self._lookups = weakref.WeakValueDictionary[tuple[str, int], asyncio.Future[list[Any]]]()
 
-    async def resolve(
-        self, host: str, port: int, family: socket.AddressFamily = socket.AF_UNSPEC
-    ) -> list[tuple[int, Any]]:
+    async def resolve(self, host: str, port: int) -> list[tuple[int, Any]]:
         """Resolve a host; raise `OSError` if no address is allowed."""
-        if self._lookup is None or self._lookup.done():
-            getaddrinfo = functools.partial(
-                socket.getaddrinfo, host, port, family, socket.SOCK_STREAM
-            )
-            self._lookup = asyncio.get_running_loop().run_in_executor(self._pool, getaddrinfo)
-            self._lookup.add_done_callback(retrieve_exception)
+        if (lookup := self._lookups.get((host, port))) is None or lookup.done():
+            job = self._pool.submit(socket.getaddrinfo, host, port, 0, socket.SOCK_STREAM)
+            lookup = self._lookups[host, port] = asyncio.wrap_future(job)
+            lookup.add_done_callback(retrieve_exception)
         try:
             async with asyncio.timeout(RESOLVE_TIMEOUT_S):
-                results = await asyncio.shield(self._lookup)
+                results = await asyncio.shield(lookup)
         except TimeoutError:
             raise OSError(f"timeout while resolving {host}") from None
         except socket.gaierror as error:

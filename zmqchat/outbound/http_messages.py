@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import calendar
 import time
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from email.utils import parsedate_to_datetime
 from typing import NamedTuple
 
@@ -25,6 +25,9 @@ class Payload(NamedTuple):
     body: bytes | Upload | None
     headers: dict[str, str]
     method: str = ""  # replaces GET or POST
+
+
+type Builder = Callable[[], Awaitable[Payload]]
 
 
 class HttpResponse(NamedTuple):

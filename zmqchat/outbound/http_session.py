@@ -7,7 +7,6 @@ Internal addresses, where they are allowed, are contacted directly.
 from __future__ import annotations
 
 import asyncio
-import base64
 import contextlib
 import gzip
 import io
@@ -33,7 +32,6 @@ from zmqchat.outbound.http_connector import Attempt, Connector
 from zmqchat.outbound.http_messages import HttpResponse
 from zmqchat.outgoing_tls import get_tls_context
 
-MAX_RESOLVERS = 64  # each has a thread
 MAX_HEADER_BYTES = 32 * 1024  # of each of aiohttp's at most 128 headers
 MAX_DISCARDED_BYTES = 64 * 1024  # of a body that is longer than wanted
 DRAIN_TIMEOUT_S = 0.1  # to read those, so that the connection can be reused
@@ -49,18 +47,12 @@ class _Guard(AbstractResolver):
 
     def __init__(self, *, internal: bool) -> None:
         self._internal = internal
-        self._resolvers: dict[tuple[str, int], CheckedResolver] = {}  # least recently used first
+        self._resolver = CheckedResolver(internal=internal)
 
     async def resolve(self, host: str, port: int = 0, family: int = 0) -> list[ResolveResult]:
-        resolver = self._resolvers.pop((host, port), None)
-        self._resolvers[host, port] = resolver = resolver or CheckedResolver(
-            internal=self._internal
-        )
-        if len(self._resolvers) > MAX_RESOLVERS:
-            self._resolvers.pop(next(iter(self._resolvers))).close()
         return [
             ResolveResult(hostname=host, host=ip, port=its_port, family=family, proto=0, flags=0)
-            for _, (ip, its_port, *_) in await resolver.resolve(host, port)
+            for _, (ip, its_port, *_) in await self._resolver.resolve(host, port)
         ]
 
     def create_socket(self, address: aiohttp.AddrInfoType) -> socket.socket:
@@ -70,16 +62,7 @@ class _Guard(AbstractResolver):
         return socket.socket(family, kind, protocol)
 
     async def close(self) -> None:
-        while self._resolvers:
-            self._resolvers.popitem()[1].close()
-
-
-class _Response(aiohttp.ClientResponse):
-    def close(self) -> None:
-        """After a timeout, don't wait for the server to end TLS."""
-        if self.connection and self.connection.transport:
-            self.connection.transport.abort()
-        super().close()
+        self._resolver.close()
 
 
 class HttpSession:
@@ -87,8 +70,15 @@ class HttpSession:
 
     def __init__(self, *, internal: bool, proxy: OutgoingProxy) -> None:
         self._guard, self._proxy = _Guard(internal=internal), proxy
-        self._direct = _open(resolver=self._guard, socket_factory=self._guard.create_socket)
-        self._proxied = _open() if proxy.url else self._direct
+        # With a proxy, `_list_proxy_targets` checks each request, and the proxy may be internal.
+        self._peers = peers = _Guard(internal=True) if proxy.url else self._guard
+        self._session = aiohttp.ClientSession(
+            connector=Connector(resolver=peers, socket_factory=peers.create_socket),
+            cookie_jar=aiohttp.DummyCookieJar(),
+            auto_decompress=False,  # aiohttp takes gzip data that is cut off for complete
+            max_field_size=MAX_HEADER_BYTES,
+            headers={"User-Agent": f"zmqchat/{__version__}", "Accept-Encoding": "gzip"},
+        )
 
     async def exchange(
         self, url_text: str, attempt: Attempt, max_bytes: int, connect_s: float
@@ -99,19 +89,19 @@ class HttpSession:
         options["timeout"] = aiohttp.ClientTimeout(connect=connect_s, ceil_threshold=connect_s + 1)
         if url.scheme == "https":
             options |= {"ssl": await get_tls_context(), "server_hostname": target.host.rstrip(".")}
-        session, proxy = self._direct, None
+        proxy = None
         if self._proxy.url and (hosts := await self._list_proxy_targets(target)):
-            session, proxy = self._proxied, URL(self._proxy.url).origin()
+            proxy = URL(self._proxy.url).origin()
             options |= {"proxy": proxy, "proxy_headers": proxy_headers(self._proxy.url)}
         while True:
             url = url.with_host(hosts.pop(0)) if proxy else url
             try:
                 # aiohttp repeats no POST. `Connector` sets the real method.
-                async with session.post(url, **options) as response:
+                async with self._session.post(url, **options) as response:
                     return await _read(response, attempt, max_bytes)
             except (aiohttp.ClientError, HttpProcessingError, ValueError) as error:
-                is_refusal = isinstance(error, aiohttp.ClientHttpProxyError)
-                if not (is_refusal and getattr(error, "status", 0) >= 500 and hosts):
+                status = error.status if isinstance(error, aiohttp.ClientHttpProxyError) else 0
+                if not (status >= 500 and hosts):  # else the proxy may reach another address
                     raise _translate(error, target, proxy, url, attempt) from None
 
     async def _list_proxy_targets(self, target: Address) -> list[str]:
@@ -127,18 +117,7 @@ class HttpSession:
         return [target.host] if self._proxy.send_host_names else found
 
     async def close(self) -> None:
-        await asyncio.gather(self._guard.close(), self._direct.close(), self._proxied.close())
-
-
-def _open(**options: Any) -> aiohttp.ClientSession:
-    return aiohttp.ClientSession(
-        connector=Connector(**options),
-        cookie_jar=aiohttp.DummyCookieJar(),
-        response_class=_Response,
-        auto_decompress=False,  # aiohttp takes gzip data that is cut off for complete
-        max_field_size=MAX_HEADER_BYTES,
-        headers={"User-Agent": f"zmqchat/{__version__}", "Accept-Encoding": "gzip"},
-    )
+        await asyncio.gather(self._session.close(), self._guard.close(), self._peers.close())
 
 
 def _parse_url(text: str) -> tuple[URL, Address, dict[str, str]]:
@@ -151,8 +130,7 @@ def _parse_url(text: str) -> tuple[URL, Address, dict[str, str]]:
         raise OSError("the URL must start with http:// or https://, and a valid host") from None
     headers = {"Host": origin.host_port_subcomponent or ""}
     if parts.username is not None:
-        credentials = f"{parts.username}:{parts.password or ''}".encode()
-        headers["Authorization"] = f"Basic {base64.b64encode(credentials).decode()}"
+        headers["Authorization"] = aiohttp.encode_basic_auth(parts.username, parts.password or "")
     path = quote(parts.path + (parts.query and f"?{parts.query}"), string.punctuation)
     return URL(f"{origin}{path}", encoded=True), Address(origin.raw_host, origin.port or 0), headers
 

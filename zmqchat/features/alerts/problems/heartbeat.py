@@ -56,10 +56,8 @@ class MonitorHeartbeat:
         client = CheckedHttpClient(
             internal=config.alerts.internal_heartbeat, proxy=config.outgoing_proxy
         )
-        try:
+        async with client:
             result = await client.request(self._url, None, {}, MAX_RESPONSE_BYTES)
-        finally:
-            await client.close()
         if result.reason is NotSent.NOT_PUBLIC:
             return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC)
         # The body may repeat the URL.
