@@ -63,8 +63,8 @@ export function updatePicture(button, { file }) {
  * @param {HTMLElement} button
  */
 function setSpokenName(button) {
-  const name = `${t("files.picture", { name: button.title })} ${button.textContent}`;
-  button.setAttribute("aria-label", name.trim());
+  const name = t("files.picture", { name: button.title });
+  button.setAttribute("aria-label", `${name} ${button.textContent}`.trim());
 }
 
 class Picture {
