@@ -38,8 +38,7 @@ _CHANGE = re.compile(rb"\* (\d{1,10}) (EXISTS|EXPUNGE)", re.IGNORECASE)
 class _Wire(imaplib.IMAP4):
     """imaplib on a connected socket, with limits on each response.
 
-    It has its own buffer, which survives a timeout. That of imaplib does so only from Python 3.14,
-    and limits a search to about 140,000 results.
+    It has its own buffer, since that of imaplib limits a search to about 140,000 results.
     """
 
     def __init__(self, connection: socket.socket, host: str) -> None:
