@@ -57,7 +57,7 @@ equals the default; see [settings.md](../owners/settings.md).
 VALUES_HEADER = """\
 ## Values
 
-Other spellings are accepted if they can mean only one thing. Spaces around a value are ignored,
+The last column shows other spellings that are accepted. Spaces around a value are ignored,
 and so is the case of options such as `info`.
 
 | Value | Expected | Also accepted |

@@ -132,8 +132,14 @@ def test_hours_without_pm_have_two_readings(text, afternoon, morning):
 @pytest.mark.parametrize(
     "text",
     ["22:00-6:00", "17:00-6:00", "09:00-05:00", "9am-5am", "9:00pm-5:00", "9:00-0:30", "2:00-6:00",
-     "14:00-18:00, 8:00-11:00", "closed", "9-5", "9:00-5:00, x"],
+     "14:00-18:00, 8:00-11:00", "closed", "22-6", "9-5, x", "9:00-5:00, x"],
 )  # fmt: skip
 def test_other_hours_are_not_ambiguous(text):
     assert describe_ambiguity(text) == ""
     assert describe_ambiguity(normalize_hours(text)) == ""
+
+
+@pytest.mark.parametrize("text", ["9-5", "9am to 5", "9:00-5"])
+def test_hours_without_minutes_stay_invalid_but_name_both_readings(text):
+    assert parse_shifts(text) is None
+    assert describe_ambiguity(text).split('"')[1::2] == ["9:00-17:00", "09:00-05:00"]

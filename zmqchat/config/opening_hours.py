@@ -54,16 +54,23 @@ def _match_shifts(text: str) -> list[re.Match[str] | None]:
 
 
 def describe_ambiguity(text: str) -> str:
-    """Name both readings of valid hours that may be meant on a twelve-hour clock, or return "".
+    """Name both readings of hours that may be meant on a twelve-hour clock, or return "".
 
     >>> describe_ambiguity("9:00-5:00")
     'write "9:00-17:00" for the afternoon, or "09:00-05:00" for the morning'
     """
+    if parse_shifts(text) is None:  # 9-5 is invalid, but has the readings of 9:00-5:00
+        text = ",".join(_add_minutes(match) if match else "?" for match in _match_shifts(text))
     readings = _read_twelve_hour_clock(text)
     if readings == (parse_shifts(text) or []):
         return ""
     afternoon, morning = _format_shifts(readings), normalize_hours(text)
     return f'write "{afternoon}" for the afternoon, or "{morning}" for the morning'
+
+
+def _add_minutes(shift: re.Match[str]) -> str:
+    start_h, start_min, start_am_pm, end_h, end_min, end_am_pm = shift.groups("")
+    return f"{start_h}:{start_min:0>2}{start_am_pm}-{end_h}:{end_min:0>2}{end_am_pm}"
 
 
 def _read_twelve_hour_clock(text: str) -> list[Shift]:
