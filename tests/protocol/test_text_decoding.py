@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from zmqchat.protocol.text_decoding import decode_bytes
+from zmqchat.protocol.text_decoding import decode_bytes, detect_codec
 
 
 @pytest.mark.parametrize(
@@ -43,10 +43,11 @@ def test_joined_words_of_iso_2022_jp():
 
 @pytest.mark.parametrize(
     ("text", "codec", "language"),
-    [("Şifre", "cp1254", "tr"), ("退貨", "big5", "zh-TW"), ("退货", "gbk", "zh-cn")],
-)
+    [("Şifre", "cp1254", "tr"), ("退貨", "big5", "zh-TW"), ("退货", "gbk", "zh-cn"),
+     ("Usuń", "cp1250", "pl")],
+)  # fmt: skip
 def test_the_language_decides_a_short_text(text, codec, language):
-    assert decode_bytes(text.encode(codec), language=language) == text
+    assert decode_bytes(text.encode(codec), "", lambda data: detect_codec(data, language)) == text
 
 
 def test_utf_8_and_labelled_texts_need_no_detector():

@@ -5,8 +5,11 @@ from __future__ import annotations
 import codecs
 import contextlib
 import re
+from collections.abc import Callable
 
 import webencodings
+
+Detector = Callable[[bytes], str]  # returns a codec
 
 SEVEN_BIT = ("hz", "iso2022_kr", "utf-7")
 JIS_ESCAPE = re.compile(rb"\x1b(?:\$[B@]|\(I)")  # with which ISO-2022-JP labels itself
@@ -20,9 +23,21 @@ _OTHER_CODEC = re.compile(r"(utf-(8|16|32)|cp\d|iso8859|mac-|gb|big5|shift_jis|e
 _DOMAINS = {"ar": "sa", "be": "by", "cs": "cz", "el": "gr", "en": None, "et": "ee", "fa": "ir"}
 _DOMAINS |= {"he": "il", "ja": "jp", "ko": "kr", "sl": "si", "sr": "rs", "uk": "ua", "ur": "pk"}
 _DOMAINS |= {"vi": "vn", "zh": "cn", "zh-hant": "tw", "zh-hk": "hk", "zh-tw": "tw"}
+_DOMAINS |= {"pl": "cz"}  # for "pl", the detector expects ISO-8859-2 rather than Windows' code page
+_NOT_IN_SHEETS = frozenset(f"iso-8859-{number}" for number in (2, 4, 5, 6, 7, 8, 13))
 
 
-def decode_bytes(data: bytes, label: str = "", language: str = "") -> str:
+def detect_codec(data: bytes, language: str = "", *, is_sheet: bool = False) -> str:
+    """Ask the detector. Spreadsheets are saved in Windows' code pages, not in ISO's."""
+    from turbohtml.detect import Detection, detect  # noqa: PLC0415 - 4 MB, and rarely needed
+
+    tag = re.match(r"zh-(hant|hk|tw)|[a-z]{2}\b", language.lower())
+    domain = _DOMAINS.get(tag[0], tag[0]) if tag else None
+    excluded = frozenset({"replacement", *(_NOT_IN_SHEETS if is_sheet else ())})
+    return detect(data, Detection(tld=domain, excluded=excluded)).codec or "utf-8"
+
+
+def decode_bytes(data: bytes, label: str = "", detect: Detector = detect_codec) -> str:
     """Obey a byte-order mark or the label, or else detect the encoding. Errors become U+FFFD.
 
     Valid UTF-8 wins over ASCII and Latin-1, which programs declare by default, but over no other
@@ -42,7 +57,7 @@ def decode_bytes(data: bytes, label: str = "", language: str = "") -> str:
     elif codec in ("", "cp1252", "iso8859-1"):
         with contextlib.suppress(UnicodeDecodeError):
             return data.decode()
-    return data.decode(codec or _detect(data, language), "replace").removeprefix("\ufeff")
+    return data.decode(codec or detect(data), "replace").removeprefix("\ufeff")
 
 
 def find_utf_16(data: bytes, label: str = "") -> str | None:
@@ -74,11 +89,3 @@ def find_legacy_codec(label: str) -> str:
     if encoding is None or encoding.name.startswith(("replacement", "x-user", "utf-")):
         return ""
     return _CODECS.get(encoding.name, str(encoding.codec_info.name))
-
-
-def _detect(data: bytes, language: str) -> str:
-    from turbohtml.detect import Detection, detect  # noqa: PLC0415 - 4 MB, and rarely needed
-
-    tag = re.match(r"zh-(hant|hk|tw)|[a-z]{2}\b", language.lower())
-    domain = _DOMAINS.get(tag[0], tag[0]) if tag else None
-    return detect(data, Detection(tld=domain, excluded=frozenset({"replacement"}))).codec or "utf-8"

@@ -71,6 +71,9 @@ def test_translated_headings_change_no_file_that_is_readable_without_them():
     ("text", "saved_as", "language", "encoding", "letters"),
     [
         ("Zwrot towarów. Wysyłka trwa pięć dni.", "cp1250", "en", None, "ó ł ę ć"),
+        ("Proszę odesłać paczkę w ciągu 14 dni.", "cp1250", "pl", None, "ę ł ć ą"),
+        ("Paczka w ciągu 14 dni.", "cp1250", "en", None, "ą"),
+        ("Άδεια επιστροφής", "cp1253", "el", None, "Ά δ ε ι α π σ τ ρ ο φ ή ς"),
         ("Возврат в течение 30 дней", "cp1251", "ru", None, "В о з в р а т е ч н и д й"),
         ("图片", "gbk", "en", "gbk", None),
         ("Größe", "mac-roman", "en", "mac-roman", None),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import codecs
 import contextlib
 import csv
+import functools
 import io
 import itertools
 import re
@@ -17,7 +18,7 @@ from zmqchat.features.replies.csv_words import translate_words
 from zmqchat.features.replies.language_names import parse_language
 from zmqchat.i18n.catalogues import find_language
 from zmqchat.protocol.search_text import fold_letters
-from zmqchat.protocol.text_decoding import decode_bytes, find_codec
+from zmqchat.protocol.text_decoding import decode_bytes, detect_codec, find_codec
 
 MAX_CSV_BYTES = 4 * 1024 * 1024
 MAX_CSV_ROWS = 10_000
@@ -123,7 +124,8 @@ def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str
         raise _error(f"the file is a workbook or an archive; {_SAVE_AS}", reason="csv_encoding")
     if encoding and not find_codec(encoding):
         raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}", "csv_encoding")
-    text = decode_bytes(data, encoding or "", language)
+    detect = functools.partial(detect_codec, language=language, is_sheet=True)
+    text = decode_bytes(data, encoding or "", detect)
     is_utf_8 = text.encode() == data.removeprefix(codecs.BOM_UTF8)
     if damage := re.search("\0" if is_utf_8 else "[\0\ufffd]", text):
         line = text.count("\n", 0, damage.start()) + 1

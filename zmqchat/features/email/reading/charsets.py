@@ -3,18 +3,40 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from zmqchat.protocol import text_decoding
+from zmqchat.protocol.text_decoding import Detector, detect_codec
 
 Decoder = Callable[[bytes, str], str]  # `decode_text` or `decode_key`
 
 _UNSTORABLE = re.compile("[\0\ud800-\udfff]")
 
 
-def decode_text(data: bytes, label: str = "", language: str = "") -> str:
-    return _UNSTORABLE.sub("", text_decoding.decode_bytes(data, label, language))
+def decode_text(data: bytes, label: str = "", detect: Detector = detect_codec) -> str:
+    return _UNSTORABLE.sub("", text_decoding.decode_bytes(data, label, detect))
+
+
+def detect_together(texts: Sequence[bytes], language: str) -> Detector:
+    """Return a detector that reads all of a mail's texts, once and only if one needs it."""
+
+    @functools.cache
+    def detect_shared() -> str:
+        # The @ completes most characters that were cut in half, which would rule out their charset.
+        sample = b"".join(text + b"@\n" for text in texts if _is_legacy_text(text))
+        return detect_codec(sample, language) if sample else ""
+
+    return lambda data: detect_shared() or detect_codec(data, language)
+
+
+def _is_legacy_text(data: bytes) -> bool:
+    try:
+        data.decode()
+    except UnicodeDecodeError:
+        return not text_decoding.find_utf_16(data)
+    return False
 
 
 def decode_key(data: bytes, label: str = "") -> str:

@@ -171,7 +171,7 @@ def read_source(part: Part) -> str:
     charset = part.charset
     if not charset and part.mime == "text/html" and (meta := _META_CHARSET.search(part.content)):
         charset = meta[1].decode()
-    text = decode_text(part.content, charset, part.language)
+    text = decode_text(part.content, charset, part.detect)
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     is_flowed = part.mime == "text/plain" and part.parameters.get("format", "").lower() == "flowed"
     if is_flowed and len(text) <= limits.MAX_BODY_CHARS:

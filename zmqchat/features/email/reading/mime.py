@@ -15,11 +15,17 @@ import re
 from collections.abc import Iterator
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.charsets import Decoder, decode_key, decode_text
+from zmqchat.features.email.reading.charsets import (
+    Decoder,
+    decode_key,
+    decode_text,
+    detect_together,
+)
 from zmqchat.features.email.reading.headers import decode_words, read_keyword, read_parameters
 from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.email.reading.transfer import decode_transfer
 from zmqchat.protocol.names import one_line
+from zmqchat.protocol.text_decoding import Detector, detect_codec
 
 MAIL_TYPE = "message/rfc822"
 
@@ -33,6 +39,7 @@ _STRAY_LINES = re.compile(
 _BLANK_LINE = re.compile(rb"\r?\n")
 _MIME_TYPE = re.compile(r"[a-z0-9.+_-]{1,60}/[a-z0-9.+_-]{1,100}")
 _MAIL_HEADERS = frozenset({"from", "to", "subject", "date", "message-id", "content-type"})
+_WRITTEN_HEADERS = frozenset({"from", "subject", "content-type", "content-disposition"})
 _MAX_QUOTED_PRINTABLE_BYTES = 2**20  # it is readable, but can triple the size
 _BASE64_CHUNK_BYTES = 57 * 1024  # 57 bytes make one line
 
@@ -54,13 +61,22 @@ class Part:
     parameters: dict[str, str] = dataclasses.field(default_factory=dict)
     content: bytes = b""  # without the transfer encoding
     children: list[Part] = dataclasses.field(default_factory=list)
-    language: str = ""  # helps to detect a charset that is not declared
+    detect: Detector = detect_codec  # finds a charset that is not declared
 
     def set_language(self, default: str) -> None:
-        """Give this part and those within it their declared language, or else ``default``."""
-        self.language = self.get("content-language") or default
-        for child in self.children:
-            child.set_language(self.language)
+        """Detect one charset for this mail, with its declared language or ``default`` as a hint.
+
+        A subject or a name is too short to be detected alone. An attached mail has its own charset.
+        """
+        parts = list(self.walk(attached_mails=False))
+        language = next(filter(None, (part.get("content-language") for part in parts)), default)
+        headers = (header for part in parts for header in part.headers)
+        texts = [value for name, value in headers if name.lower() in _WRITTEN_HEADERS]
+        detect = detect_together(texts + [part.content for part in parts if part.is_body], language)
+        for part in parts:
+            part.detect = detect
+            if part.children and not part.is_multipart:
+                part.children[0].set_language(language)
 
     def get_all(self, name: str, decode: Decoder = decode_text) -> list[str]:
         return [self.decode(value, decode) for key, value in self.headers if key.lower() == name]
@@ -83,7 +99,7 @@ class Part:
         unfolded = value.translate(None, b"\r\n")
         if decode is decode_key or (charset and _has_raw_key(value)):
             return decode_key(unfolded, charset).strip()
-        return decode_text(unfolded, charset, self.language).strip()
+        return decode_text(unfolded, charset, self.detect).strip()
 
     @property
     def charset(self) -> str:
