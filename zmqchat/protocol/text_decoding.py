@@ -20,7 +20,7 @@ _CODECS |= {"utf-7": "utf-7", "unicode-1-1-utf-7": "utf-7"}  # in Exchange's bou
 _ALIASES = {"cp932": "shift_jis", "cp936": "gbk", "cp949": "euc-kr", "cp950": "big5"}
 _OTHER_CODEC = re.compile(r"(utf-(8|16|32)|cp\d|iso8859|mac-|gb|big5|shift_jis|euc_|koi8).*")
 # The detector takes a language as a country's domain. Most languages have the same two letters.
-_DOMAINS = {"ar": "sa", "be": "by", "cs": "cz", "el": "gr", "en": None, "et": "ee", "fa": "ir"}
+_DOMAINS = {"ar": "sa", "be": "by", "cs": "cz", "el": "gr", "en": "uk", "et": "ee", "fa": "ir"}
 _DOMAINS |= {"he": "il", "ja": "jp", "ko": "kr", "sl": "si", "sr": "rs", "uk": "ua", "ur": "pk"}
 _DOMAINS |= {"vi": "vn", "zh": "cn", "zh-hant": "tw", "zh-hk": "hk", "zh-tw": "tw"}
 _DOMAINS |= {"pl": "cz"}  # for "pl", the detector expects ISO-8859-2 rather than Windows' code page
@@ -32,7 +32,8 @@ def detect_codec(data: bytes, language: str = "", *, is_sheet: bool = False) -> 
     from turbohtml.detect import Detection, detect  # noqa: PLC0415 - 4 MB, and rarely needed
 
     tag = re.match(r"zh-(hant|hk|tw)|[a-z]{2}\b", language.lower())
-    domain = _DOMAINS.get(tag[0], tag[0]) if tag else None
+    # English is what an import has unless another language is chosen, so there it is no hint.
+    domain = _DOMAINS.get(tag[0], tag[0]) if tag and not (is_sheet and tag[0] == "en") else None
     excluded = frozenset({"replacement", *(_NOT_IN_SHEETS if is_sheet else ())})
     return detect(data, Detection(tld=domain, excluded=excluded)).codec or "utf-8"
 

@@ -26,10 +26,19 @@ JAPANESE = "お世話になっております。注文した商品がまだ届�
 
 @pytest.mark.parametrize(
     ("subject", "text", "codec"),
+    [("Заказ", RUSSIAN, "cp1251"), ("Refund", "You owe me £20.", "cp1252")],
+)
+def test_an_english_site_reads_prices_and_other_scripts(subject, text, codec):
+    read = parse_mail(unlabelled(subject, text, codec), language="en")
+    assert (read.subject, read.text) == (subject, text)
+
+
+@pytest.mark.parametrize(
+    ("subject", "text", "codec"),
     [("Заказ", RUSSIAN, "cp1251"), ("Przesyłka nie dotarła, proszę o pomoc", "Usuń", "cp1250")],
 )
 def test_headers_and_text_are_detected_together(subject, text, codec):
-    read = parse_mail(unlabelled(subject, text, codec), language="en")
+    read = parse_mail(unlabelled(subject, text, codec))
     assert (read.subject, read.text) == (subject, text)
 
 
