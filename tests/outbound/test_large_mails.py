@@ -35,9 +35,7 @@ def test_dots_and_line_ends_do_not_depend_on_where_pieces_end():
     for letters in itertools.product(b"a.\r\n", repeat=5):
         text = bytes(letters)
         lines = text.splitlines()
-        expected = (
-            b"".join(b"." * line.startswith(b".") + line + b"\r\n" for line in lines) + b".\r\n"
-        )
+        expected = b"".join(b"." * line.startswith(b".") + line + b"\r\n" for line in lines)
         for first, second in itertools.combinations_with_replacement(range(6), 2):
             pieces = text[:first], text[first:second], text[second:]
             assert b"".join(escape(pieces)) == expected, pieces
@@ -156,3 +154,4 @@ async def test_a_server_ends_the_mail_halfway(reply, error, text):
         finally:
             has_failed.set()
         assert not client.is_connected
+        assert client.may_have_sent == (reply == b"250 ok\r\n")

@@ -186,14 +186,16 @@ class MailGateway:
         queued_at_ms: int,
         timeout_s: float | None = None,
         *,
-        before_data: Callable[[OutgoingMail], Awaitable[None]] | None = None,
+        before_data: Callable[[], Awaitable[None]] | None = None,
+        before_commit: Callable[[OutgoingMail], Awaitable[None]] | None = None,
         file_bytes: int = 0,
     ) -> MailResult:
         """Wait for a connection, and submit an e-mail; ``timeout_s`` includes the wait.
 
         ``build`` is called again right before the text is sent, so that it is current however slow
         the server is. It raises `ObsoleteError` if nothing is left to send. ``before_data`` is
-        called after that; from then on, the e-mail may arrive.
+        called after that, and ``before_commit`` once only the final dot is missing; from then on,
+        the e-mail may arrive. Either can raise to stop it.
 
         ``build`` may hold ``file_bytes`` of files, but only in the e-mails that it returns.
         """
@@ -202,7 +204,9 @@ class MailGateway:
             async with asyncio.timeout_at(deadline) as waiting, self._admit(priority, file_bytes):
                 waiting.reschedule(None)
                 with _releasing_files(build) as build_for_now:
-                    return await self._submit(build_for_now, queued_at_ms, deadline, before_data)
+                    return await self._submit(
+                        build_for_now, queued_at_ms, deadline, before_data, before_commit
+                    )
         except TimeoutError:
             text = "timeout: the server has not finished with earlier e-mails"
             return MailResult(Verdict.FAILED, SendResult(ok=False, status=None, response=text))
@@ -235,22 +239,29 @@ class MailGateway:
         build: Callable[[], Awaitable[OutgoingMail]],
         at_ms: int,
         deadline: float | None,
-        before_data: Callable[[OutgoingMail], Awaitable[None]] | None,
+        before_data: Callable[[], Awaitable[None]] | None,
+        before_commit: Callable[[OutgoingMail], Awaitable[None]] | None,
     ) -> MailResult:
-        to, _, copies, _ = await build()
+        mail = await build()
+        to, copies = mail.to, mail.copies
 
         async def build_current() -> OutgoingMail:
+            nonlocal mail
             if (mail := await build()).to != to or mail.copies != copies:
                 raise ObsoleteError
             if before_data is not None:
-                await before_data(mail)
+                await before_data()
             return mail
+
+        async def commit() -> None:
+            if before_commit is not None:
+                await before_commit(mail)
 
         server, attempt = (
             self.server,
             self._store.health.begin(ServiceKind.MAIL, self._service.item),
         )
-        submission = await server.submit(to, build_current, deadline, copies)
+        submission = await server.submit(to, build_current, deadline, copies, commit)
         verdict = await self._judge(submission, to, at_ms)
         if verdict in (Verdict.SENT, Verdict.FAILED):
             name = f"mail server {server.settings.server}"

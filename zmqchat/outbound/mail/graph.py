@@ -21,7 +21,7 @@ import msgspec
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure, HttpResponse
 from zmqchat.outbound.mail.oauth import MAX_ERROR_CHARS, AccessTokens, CredentialsError
 from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
-from zmqchat.outbound.mail.submission import Step, Submission
+from zmqchat.outbound.mail.submission import BeforeCommit, Step, Submission
 from zmqchat.outbound.results import SendResult
 from zmqchat.protocol.names import one_line
 from zmqchat.settings.mail_accounts import MailAccount
@@ -80,6 +80,7 @@ class GraphSender:
         self._tokens = tokens
         self._origin = tokens.config.mail.graph_url
         self._uses_draft = self._may_be_sent = False
+        self._before_commit: BeforeCommit | None = None
 
     async def probe(self, deadline: float) -> SendResult:
         """Graph cannot check the permission to send without sending."""
@@ -97,7 +98,9 @@ class GraphSender:
         build: Callable[[], Awaitable[OutgoingMail]],
         deadline: float | None,
         copies: Sequence[str],
+        before_commit: BeforeCommit | None = None,
     ) -> Submission:
+        self._before_commit = before_commit
         try:
             async with asyncio.timeout_at(deadline):
                 await self._tokens.get(self._account, for_graph=True)
@@ -128,7 +131,7 @@ class GraphSender:
             for file in files:
                 await self._attach(draft, file)
             await self._send(f"{draft}/send", b"")
-        except _GraphError, OSError, HttpFailure:
+        except Exception:
             if not self._may_be_sent:
                 await self._discard(draft)
             raise
@@ -170,6 +173,8 @@ class GraphSender:
 
     async def _send(self, path: str, body: bytes) -> None:
         """Make the only request after which the e-mail may arrive."""
+        if self._before_commit is not None:
+            await self._before_commit()
         self._may_be_sent = True
         try:
             response = await self._call(path, body)

@@ -20,7 +20,7 @@ from zmqchat.outbound.mail.graph import GraphSender
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.outbound.mail.smtp_client import SmtpClient
-from zmqchat.outbound.mail.submission import Step, Submission
+from zmqchat.outbound.mail.submission import BeforeCommit, Step, Submission
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outgoing_tls import get_tls_context
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
@@ -116,6 +116,7 @@ class MailServer(NamedTuple):
         build: Callable[[], Awaitable[OutgoingMail]],
         deadline: float | None = None,
         copies: Sequence[str] = (),
+        before_commit: BeforeCommit | None = None,
     ) -> Submission:
         """Send an e-mail; ``build`` is called once the recipient is accepted. Errors are returned.
 
@@ -124,8 +125,8 @@ class MailServer(NamedTuple):
         if not self.is_complete:
             return Submission(Step.LOGIN, INCOMPLETE)
         if graph := self._make_graph_sender():
-            return await graph.submit(to, build, deadline, copies)
-        step, reply, may_be_sent = Step.LOGIN, None, False
+            return await graph.submit(to, build, deadline, copies, before_commit)
+        step, reply, client = Step.LOGIN, None, None
         try:
             async with asyncio.timeout_at(deadline), self._session() as client:
                 step = Step.SENDER
@@ -135,17 +136,17 @@ class MailServer(NamedTuple):
                 refused = await _add_copies(client, copies)
                 step = Step.DATA
                 mail = await build()
-                may_be_sent = client.is_connected
-                reply = await client.send_data(mail.pieces(), DATA_TIMEOUT_S)
+                reply = await client.send_data(mail.pieces(), DATA_TIMEOUT_S, before_commit)
         except _ERRORS as error:
             if reply is None:
                 result = _describe_error(error, step)
                 result = replace(result, response=result.response.replace(to, "the recipient"))
+                may_be_sent = client is not None and client.may_have_sent
                 return Submission(
                     step,
                     result,
                     is_unconfirmed=may_be_sent and isinstance(error, TimeoutError),
-                    is_cut_off=may_be_sent and isinstance(error, aiosmtplib.SMTPServerDisconnected),
+                    is_cut_off=may_be_sent and result.status is None,
                 )
         accepted = SendResult(ok=True, status=reply.code, response=reply.message)
         return Submission(step, accepted, refused_copies=refused)

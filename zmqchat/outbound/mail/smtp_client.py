@@ -10,15 +10,19 @@ from typing import cast
 import aiosmtplib
 from aiosmtplib import SMTPDataError, SMTPResponse, SMTPServerDisconnected, SMTPStatus
 
+from zmqchat.outbound.mail.submission import BeforeCommit
 from zmqchat.tasks import retrieve_exception
 
 
 class SmtpClient(aiosmtplib.SMTP):
     """One connection to a mail server."""
 
+    may_have_sent = False  # whether the server may have taken the e-mail, unless it refuses it
     _writer: asyncio.StreamWriter  # closes the connection when it is dropped
 
-    async def send_data(self, pieces: Iterable[bytes], timeout_s: float) -> SMTPResponse:
+    async def send_data(
+        self, pieces: Iterable[bytes], timeout_s: float, before_commit: BeforeCommit | None = None
+    ) -> SMTPResponse:
         """Send an e-mail's text; ``timeout_s`` applies to each piece and each reply.
 
         Any failure aborts the connection. A server discards a text that lacks its final dot.
@@ -33,12 +37,18 @@ class SmtpClient(aiosmtplib.SMTP):
         answer = loop.create_task(self.protocol.read_response())  # it may refuse before the end
         answer.add_done_callback(retrieve_exception)
         try:
-            is_complete = await self._write(escape(pieces), answer, timeout_s)
+            await self._write(escape(pieces), answer, timeout_s)
+            if before_commit is not None and self._is_open(answer):
+                await before_commit()
+            if is_complete := self._is_open(answer):
+                self.may_have_sent = True
+                self._writer.write(b".\r\n")
             async with asyncio.timeout(timeout_s):
                 reply = await answer
             if reply.code != SMTPStatus.completed:
                 raise SMTPDataError(reply.code, reply.message)  # noqa: TRY301 - aborts too
             if not is_complete:
+                self.may_have_sent = True  # it says so, and a retry could repeat the part
                 raise SMTPServerDisconnected("the server replied before the end of the e-mail")  # noqa: TRY301
         except BaseException:
             answer.cancel()
@@ -46,26 +56,28 @@ class SmtpClient(aiosmtplib.SMTP):
             raise
         return reply
 
+    def _is_open(self, answer: asyncio.Future[SMTPResponse]) -> bool:
+        """Whether the server has neither replied nor disconnected."""
+        return self.is_connected and not answer.done()
+
     async def _write(
         self, pieces: Iterable[bytes], answer: asyncio.Future[SMTPResponse], timeout_s: float
-    ) -> bool:
-        """Return False if the server has replied or disconnected before the last piece."""
+    ) -> None:
         for piece in pieces:
             await asyncio.sleep(0)  # a fast server must not keep the event loop from the chats
-            if answer.done() or not self.is_connected:
-                return False
+            if not self._is_open(answer):
+                return
             self._writer.write(piece)
             async with asyncio.timeout(timeout_s):
                 with contextlib.suppress(OSError):  # ``answer`` has the cause
                     await self._writer.drain()
-        return True
 
 
 def escape(pieces: Iterable[bytes]) -> Iterator[bytes]:
-    r"""End each line with CRLF, double its leading dot, and add the final dot (RFC 5321, 4.5.2).
+    r"""End each line with CRLF, and double its leading dot (RFC 5321, 4.5.2).
 
     >>> b"".join(escape([b"a\r", b"\n", b".b\nc"]))
-    b'a\r\n..b\r\nc\r\n.\r\n'
+    b'a\r\n..b\r\nc\r\n'
     """
     last = b"\n"  # the previous byte
     for piece in filter(None, pieces):
@@ -75,4 +87,5 @@ def escape(pieces: Iterable[bytes]) -> Iterator[bytes]:
             text = b"." + text
         yield text.replace(b"\n.", b"\n..").replace(b"\n", b"\r\n")
         last = piece[-1:]
-    yield b".\r\n" if last in b"\r\n" else b"\r\n.\r\n"
+    if last not in b"\r\n":
+        yield b"\r\n"

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple
 
 from zmqchat.outbound.results import SendResult
+
+# Is awaited right before the bytes that let an e-mail arrive. If it raises, the e-mail does not.
+BeforeCommit = Callable[[], Awaitable[None]]
 
 
 class Step(enum.Enum):
@@ -23,6 +26,6 @@ class Submission(NamedTuple):
 
     step: Step
     result: SendResult
-    is_unconfirmed: bool = False  # the reply to DATA timed out, so the e-mail may have been sent
-    is_cut_off: bool = False  # the connection ended during DATA; likewise
+    is_unconfirmed: bool = False  # the reply to the final dot timed out, so it may have been sent
+    is_cut_off: bool = False  # the connection ended without that reply; likewise
     refused_copies: Mapping[str, SendResult] = {}  # by address

@@ -12,7 +12,7 @@ from tests.features.email.accounts.microsoft import GRAPH_SERVER, Microsoft
 from tests.features.email.accounts.shop import CARD, sign_in_by_code
 from tests.features.email.answers.shop import AnsweringShop, inbox
 from tests.settings.admin import Admin
-from tests.support.client import eventually
+from tests.support.client import eventually, until
 from tests.support.jobs import SENDERS, keep_running
 from tests.support.mail_servers.folders import add_folder
 from tests.web.world import world
@@ -22,6 +22,7 @@ from zmqchat.features.email.intake.staff_mail import find_own_key
 from zmqchat.features.email.mailboxes import reader, sent_folder
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.outbound import event_sender, gate
+from zmqchat.outbound.mail.graph import GraphSender
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.sent_copies import SentCopyTable
 
@@ -166,6 +167,25 @@ async def test_only_what_has_not_left_is_retried(open_shop, action, response, st
         await shop.await_states(state)
         assert (graph.faults, len(graph.sent_items)) == ({}, state == "sent")
         assert bool(graph.drafts) == ((action, state) == ("send", "unknown"))
+
+
+async def test_an_answer_can_be_withdrawn_while_its_file_is_uploaded(open_shop, monkeypatch):
+    attach = GraphSender._attach
+
+    async def withdraw_and_attach(*arguments):
+        await shop.call("messages/2", {"act": "withdraw"})
+        await attach(*arguments)
+
+    monkeypatch.setattr(GraphSender, "_attach", withdraw_and_attach)
+    async with open_shop() as (shop, graph):
+        await shop.question()
+        await shop.answer(file=await shop.upload("plan.pdf", bytes(1_600_000)))
+        await until(
+            "the deletion",
+            lambda: graph.requests and not graph.drafts and graph.requests[-1][0] == "DELETE",
+            lambda: graph.requests,
+        )
+        assert graph.sent_items == []
 
 
 async def test_throttling_and_an_expired_token_only_delay_an_answer(open_shop):

@@ -49,7 +49,7 @@ async def test_a_refused_copy_does_not_stop_a_mail(tmp_path, mail_servers):
     assert (len(ann.await_mails()), len(bob.await_mails())) == (1, 1)
 
 
-async def test_a_connection_that_ends_during_data_is_unconfirmed(tmp_path, mail_servers):
+async def test_a_connection_that_ends_before_data_is_a_failure(tmp_path, mail_servers):
     shop = mail_servers.account("support")
 
     async def crash():
@@ -57,8 +57,7 @@ async def test_a_connection_that_ends_during_data_is_unconfirmed(tmp_path, mail_
 
     async with admin_node(tmp_path, mailboxes=[MailboxConfig(**shop.settings())]) as admin:
         gateway = accounts_of(admin).gateway("support")
-        assert (await send(gateway, shop.address, before_data=crash)).is_unconfirmed
-        result = await send(gateway, shop.address)
+        result = await send(gateway, shop.address, before_data=crash)
         assert (result.verdict, result.is_unconfirmed) == (Verdict.FAILED, False)
 
 

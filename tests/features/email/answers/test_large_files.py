@@ -110,7 +110,7 @@ async def test_a_failed_attempt_frees_the_files(tmp_path, mail_servers):
     async def build():
         return mail
 
-    async def withdraw(_mail):
+    async def withdraw():
         raise ObsoleteError
 
     async with open_shop(tmp_path, mail_servers) as shop:

@@ -121,7 +121,12 @@ class MailboxOrigin(MailOrigin):
         self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, file_bytes: int
     ) -> MailResult:
         result = await self.gateway.send(
-            build, Priority.NORMAL, at_ms, before_data=self._record, file_bytes=file_bytes
+            build,
+            Priority.NORMAL,
+            at_ms,
+            before_data=self._check,
+            before_commit=self._record,
+            file_bytes=file_bytes,
         )
         sent = self._marked
         refused = {to_stored(address): why for address, why in result.refused_copies.items()}
@@ -139,6 +144,11 @@ class MailboxOrigin(MailOrigin):
         except StoreUnavailable as error:  # the caller must still store the result
             log.warning("cannot record the recipients of an e-mail to %s: %s", sent.customer, error)
         return result
+
+    async def _check(self) -> None:
+        """Keep a withdrawn reply from the server. The claim would prevent a retry, so it waits."""
+        if self._handover is not None:
+            await self._handover.begin(is_repeatable=True)
 
     async def _record(self, mail: OutgoingMail) -> None:
         sent = self._marked
