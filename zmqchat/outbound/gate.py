@@ -31,13 +31,15 @@ class Gate:
     """A circuit breaker for at most ``limit`` concurrent attempts.
 
     After a failure, items pass one by one, with a growing pause. The first success lets the others
-    follow. An item that keeps failing while others succeed does not hold them up.
+    follow. An item that keeps failing while others succeed does not hold them up. Nor does a large
+    item, whose result may take minutes.
     """
 
     def __init__(self, limit: int) -> None:
         self.recoveries = 0  # changes when items that have failed should be retried at once
         self._limit = limit
         self._active = 0
+        self._large = 0  # of the active items
         self._pause_s = 0.0  # 0 while the receiver works
         self._paused_until = 0.0  # time.monotonic()
         self._held_until = 0.0  # likewise
@@ -47,16 +49,20 @@ class Gate:
         self._changed = asyncio.Event()
 
     @contextlib.asynccontextmanager
-    async def enter(self, priority: Priority = Priority.NORMAL) -> AsyncIterator[None]:
+    async def enter(
+        self, priority: Priority = Priority.NORMAL, *, is_large: bool = False
+    ) -> AsyncIterator[None]:
         """Wait until an attempt is allowed. Report its result before leaving the block."""
         is_held = self._held_until > time.monotonic()
         if self._waiting or self._pause_s or is_held or self._active >= self._limit:
             await self._wait_for_turn(priority)
         self._active += 1
+        self._large += is_large
         try:
             yield
         finally:
             self._active -= 1
+            self._large -= is_large
             self._wake()
 
     async def _wait_for_turn(self, priority: Priority) -> None:
@@ -74,7 +80,8 @@ class Gate:
     def _delay_s(self, ticket: tuple[Priority, int]) -> float | None:
         """Return how long an item must wait, or None if that depends on other items."""
         is_probe = self._pause_s > 0 and ticket[0] is not Priority.INTERACTIVE
-        if ticket != min(self._waiting) or self._active >= (1 if is_probe else self._limit):
+        is_full = self._active >= self._limit or (is_probe and self._active > self._large)
+        if is_full or ticket != min(self._waiting):
             return None
         until = max(self._held_until, self._paused_until if is_probe else 0)
         return 0 if ticket[0] is Priority.INTERACTIVE else max(0.0, until - time.monotonic())

@@ -34,12 +34,13 @@ from zmqchat.store.db.health import ServiceId, ServiceKind, Stage, clean_cause
 from zmqchat.store.db.health_causes import (
     smtp_cause_code,
 )
+from zmqchat.store.messages.file_budget import is_small
 
 log = logging.getLogger(__name__)
 
 MAX_CONNECTIONS = 2  # Microsoft 365 allows three, and a health probe may need one
 MAX_REFUSED_RECIPIENTS = 1000
-MAX_IDLE_RESERVATION_S = 1.0  # while an e-mail with large files waits for a connection
+FIRST_IDLE_RESERVATION_S = 1.0  # while an e-mail with large files waits for a connection
 
 _RECIPIENT_CODE = re.compile(r"[45]\.(1\.([1-46]|10)|2\.\d+)\b")
 _CONTENT_CODE = re.compile(r"5\.(3\.4|6\.\d+)\b")
@@ -149,6 +150,7 @@ class MailGateway:
     ) -> None:
         self.tokens = tokens or AccessTokens(settings.file_config, settings)
         self._gate = Gate(MAX_CONNECTIONS)
+        self._large_mail_lock = asyncio.Lock()
         self._mailbox_id = mailbox_id
         self._by_mailbox: dict[str, MailGateway] = {}
         self._settings = settings
@@ -163,8 +165,13 @@ class MailGateway:
 
     @property
     def gate(self) -> Gate:
+        return self._owner._gate  # noqa: SLF001 - same class
+
+    @property
+    def _owner(self) -> MailGateway:
+        """The gateway that limits the connections."""
         mailbox_id = self._service.item
-        return self._gate if mailbox_id == self._mailbox_id else self.for_mailbox(mailbox_id).gate
+        return self if mailbox_id == self._mailbox_id else self.for_mailbox(mailbox_id)
 
     @property
     def _service(self) -> ServiceId:
@@ -213,23 +220,36 @@ class MailGateway:
 
     @contextlib.asynccontextmanager
     async def _admit(self, priority: Priority, file_bytes: int) -> AsyncIterator[None]:
+        """Wait for a connection. Large e-mails use only one, so that small ones can pass."""
+        if is_small(file_bytes):
+            async with self.gate.enter(priority):
+                yield
+        else:
+            async with self._owner._large_mail_lock, self._admit_large(priority, file_bytes):  # noqa: SLF001 - same class
+                yield
+
+    @contextlib.asynccontextmanager
+    async def _admit_large(self, priority: Priority, file_bytes: int) -> AsyncIterator[None]:
         """Wait for a connection and for room in the `FileBudget`.
 
         Neither is held during a long wait for the other: small e-mails need the connection, and
-        the large jobs of the whole node would wait for a server that is down.
+        the large jobs of the whole node would wait for a server that is down. If both stay busy,
+        the e-mail still gets its turn: it does not queue behind later ones, and its patience grows.
         """
-        budget = self._store.file_budget
+        budget, patience_s = self._store.file_budget, FIRST_IDLE_RESERVATION_S
         while True:
-            async with self.gate.enter(priority):
+            async with self.gate.enter(priority, is_large=True):
                 if budget.has_room(file_bytes):
                     async with budget.reserve(file_bytes):
                         yield
                     return
+            priority = min(priority, Priority.ALERT)
             async with budget.reserve(file_bytes), contextlib.AsyncExitStack() as stack:
                 try:
-                    async with asyncio.timeout(MAX_IDLE_RESERVATION_S):
-                        await stack.enter_async_context(self.gate.enter(priority))
+                    async with asyncio.timeout(patience_s):
+                        await stack.enter_async_context(self.gate.enter(priority, is_large=True))
                 except TimeoutError:
+                    patience_s *= 2
                     continue
                 yield
                 return
@@ -294,7 +314,8 @@ class MailGateway:
                 log.info("the mail server refused a recipient: %s", clean_cause(result.summary))
             if self._newly_refused <= 1:  # one mistyped address is no outage
                 return Verdict.REFUSED
-        self.gate.item_failed(hash(to))
+        if blame is not _Blame.CONTENT:  # which says nothing about other e-mails
+            self.gate.item_failed(hash(to))
         return Verdict.FAILED
 
     async def _has_accepted_since(self, at_ms: int) -> bool:

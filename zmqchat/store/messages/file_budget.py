@@ -11,6 +11,10 @@ MAX_HELD_BYTES = 32 * 2**20  # one e-mail of the largest size, and a few photos 
 MAX_SMALL_BYTES = 2**20
 
 
+def is_small(size: int) -> bool:
+    return size <= MAX_SMALL_BYTES
+
+
 class FileBudget:
     """Admits jobs that need whole files, in the order of their arrival.
 
@@ -29,7 +33,7 @@ class FileBudget:
 
     def has_room(self, size: int) -> bool:
         """Whether `reserve` would return without waiting."""
-        return size <= MAX_SMALL_BYTES or (not self._queue and self._fits(size))
+        return is_small(size) or (not self._queue and self._fits(size))
 
     @contextlib.asynccontextmanager
     async def reserve(self, size: int) -> AsyncIterator[None]:
@@ -37,7 +41,7 @@ class FileBudget:
 
         A job must reserve all its files at once: a nested reservation could wait forever.
         """
-        if size <= MAX_SMALL_BYTES:
+        if is_small(size):
             yield
             return
         admitted = asyncio.Event()

@@ -1,5 +1,7 @@
 """Answers with large files wait for room in the node's memory, and small ones pass them."""
 
+import asyncio
+
 import pytest
 
 from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
@@ -12,6 +14,7 @@ from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.store.messages import file_budget
 from zmqchat.store.messages.file_budget import MAX_HELD_BYTES
+from zmqchat.tasks import Tasks
 
 pytestmark = pytest.mark.long
 
@@ -39,14 +42,16 @@ async def test_small_mails_pass_but_not_in_the_same_conversation(tmp_path, mail_
     async with open_shop(tmp_path, mail_servers) as shop:
         budget, ann = shop.store.file_budget, shop.ann
         async with budget.reserve(MAX_HELD_BYTES):
-            customers = [await answer_with_plan(shop, account) for account in waiting]
-            await await_waiting(budget, len(waiting))
+            customer = await answer_with_plan(shop, waiting[-1])
+            await await_waiting(budget, 1)
             await shop.answer("Did you get it?")
+            for account in waiting[:-1]:
+                await answer_with_plan(shop, account)
             shop.ann = ann
             await shop.question()
             await shop.answer()
             await shop.await_states("sent")
-            shop.customer = customers[-1]
+            shop.customer = customer
             await shop.await_states("queued", "queued")
             assert not any(account.files() for account in waiting)
         await shop.await_states("sent", "sent")
@@ -58,7 +63,7 @@ async def test_small_mails_pass_but_not_in_the_same_conversation(tmp_path, mail_
 
 
 async def test_a_busy_server_does_not_keep_the_room(tmp_path, mail_servers, monkeypatch):
-    monkeypatch.setattr(gateway, "MAX_IDLE_RESERVATION_S", 0.01)
+    monkeypatch.setattr(gateway, "FIRST_IDLE_RESERVATION_S", 0.01)
     async with open_shop(tmp_path, mail_servers) as shop:
         budget = shop.store.file_budget
         async with budget.reserve(MAX_HELD_BYTES):
@@ -73,6 +78,29 @@ async def test_a_busy_server_does_not_keep_the_room(tmp_path, mail_servers, monk
         for connection in busy:
             await connection.__aexit__(None, None, None)
         await shop.await_states("sent")
+
+
+async def test_a_large_mail_gets_its_turn_while_connections_and_room_stay_busy(
+    tmp_path, mail_servers, monkeypatch
+):
+    monkeypatch.setattr(gateway, "FIRST_IDLE_RESERVATION_S", 0.001)
+
+    async def keep_busy(enter):
+        while True:
+            async with enter():
+                await asyncio.sleep(0.02)  # the duration of a job
+
+    async with open_shop(tmp_path, mail_servers) as shop:
+        budget = shop.store.file_budget
+        gate = shop.services.outbound.mailer.gateway.for_mailbox("support").gate
+        tasks = Tasks()
+        for enter in [gate.enter] * 8 + [lambda: budget.reserve(MAX_HELD_BYTES)] * 2:
+            tasks.spawn(keep_busy(enter))
+        try:
+            await answer_with_plan(shop, shop.ann)
+            await shop.await_states("sent")
+        finally:
+            await tasks.cancel()
 
 
 async def test_a_node_that_lost_its_lease_while_waiting_sends_nothing(tmp_path, mail_servers):

@@ -9,7 +9,8 @@ import pytest
 from tests.features.email.answers.shop import open_shop
 from tests.support.client import until
 from zmqchat.outbound import gate
-from zmqchat.outbound.mail import smtp
+from zmqchat.outbound.mail import gateway, smtp
+from zmqchat.outbound.mail.smtp_client import SmtpClient
 from zmqchat.store.messages.file_budget import MAX_HELD_BYTES
 from zmqchat.store.outbound import event_queue
 
@@ -110,11 +111,14 @@ async def test_a_lost_connection_is_retried_only_before_the_end(slow_shop, steps
 
 
 async def test_a_stalled_connection_is_retried(slow_shop, monkeypatch):
+    send_data = SmtpClient.send_data
+
+    async def be_impatient_at_first(client, pieces, timeout_s, before_commit):
+        return await send_data(client, pieces, timeout_s if server.stalled else 0.2, before_commit)
+
+    monkeypatch.setattr(SmtpClient, "send_data", be_impatient_at_first)
     async with slow_shop() as (shop, server):
-        with monkeypatch.context() as patch:
-            patch.setattr(smtp, "DATA_TIMEOUT_S", 0.2)
-            await answer_with_plan(shop)
-            await server.await_stalled(1)
+        await answer_with_plan(shop)
         await server.await_stalled(2)
         for _ in range(2):
             server.next_steps.put_nowait("read")
@@ -157,3 +161,35 @@ async def test_an_answer_that_is_withdrawn_earlier_does_not_reach_the_server(slo
         await shop.answer()
         await until("an e-mail", lambda: server.mails or server.stalled, lambda: budget.held)
         assert (server.stalled, len(server.mails)) == (0, 1)
+
+
+@pytest.mark.parametrize("failure", [None, "refuse", "drop at the end"])
+async def test_a_small_answer_passes_large_ones(slow_shop, mail_servers, failure):
+    async with slow_shop() as (shop, server):
+        if failure:
+            server.next_steps.put_nowait(failure)
+            await answer_with_plan(shop)
+            await shop.await_states("failed too_large" if failure == "refuse" else "unknown")
+        large = []
+        for _ in range(gateway.MAX_CONNECTIONS):
+            shop.ann = mail_servers.account()
+            large.append(await answer_with_plan(shop))
+        await until("a transfer", lambda: server.stalled > bool(failure), lambda: server.stalled)
+        shop.ann = mail_servers.account()
+        await shop.question()
+        await shop.answer()
+        await shop.await_states("sent")
+        for _ in large:
+            server.next_steps.put_nowait("read")
+        for shop.customer in large:
+            await shop.await_states("sent")
+
+
+async def test_a_mail_that_is_too_large_does_not_pause_the_others(slow_shop):
+    async with slow_shop() as (shop, server):
+        server.next_steps.put_nowait("refuse")
+        await answer_with_plan(shop)
+        await shop.await_states("failed too_large")
+        await shop.answer()
+        await shop.await_states("failed too_large", "sent")
+        assert shop.services.outbound.mailer.gateway.for_mailbox("support").gate.recoveries == 0
