@@ -113,8 +113,7 @@ async def test_datasets_and_transcript(db):
         transcript, last_seq = await store.read(transcripts.read, "u1", 0, internal=True)
         assert transcript.entries[-1].msg == "a regular"
         messages, _ = await store.read(transcripts.read_page, transcript, 1, last_seq)
-        contents = await transcripts.read_files(store.open_files(), messages, small.bytes)
-        assert contents == {small.id: CHUNK * 2}
-        assert list(await transcripts.read_files(store.open_files(), messages, large.bytes)) == [
-            large.id
-        ]
+        for file in (small, large):
+            embedded = await store.read(transcripts.find_files, messages, file.bytes)
+            assert [one.file.id for one in embedded] == [file.id]
+        assert await store.open_files().read_whole("u1", small.id) == CHUNK * 2
