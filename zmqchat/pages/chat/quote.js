@@ -68,7 +68,7 @@ export function isAuthor(message, { side, isOwn }) {
 
 /** @param {"button" | "span"} tag */
 export function makeQuote(tag) {
-  return make(tag, "quote", make("strong"), make("bdi"));
+  return make(tag, "quote", make("strong"), " ", make("bdi"));
 }
 
 /**
