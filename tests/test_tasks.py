@@ -11,7 +11,7 @@ import pytest
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
 from zmqchat.jobs import Jobs
-from zmqchat.tasks import GRID_S, Batcher, PeriodicTask, Tasks, align_to_grid
+from zmqchat.tasks import GRID_S, Batcher, PeriodicTask, Tasks, align_to_grid, wait_shared
 
 
 async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -161,3 +161,15 @@ async def test_a_cancelled_caller_leaves_the_batch_to_the_others() -> None:
     first.cancel()
     assert await second == {"a", "b"}
     assert first.cancelled()
+
+
+async def test_a_shared_failure_after_its_caller_has_left_is_not_logged(caplog):
+    shared = asyncio.get_running_loop().create_future()
+    with pytest.raises(TimeoutError):
+        async with asyncio.timeout(0):
+            await wait_shared(shared)
+    shared.set_exception(OSError("unreachable"))
+    await asyncio.sleep(0)  # its callbacks
+    with pytest.raises(OSError, match="unreachable"):
+        await wait_shared(shared)
+    assert not caplog.records

@@ -25,6 +25,16 @@ _GRID_ORIGIN = round(time.monotonic(), 3)  # differs between nodes, so that they
 _TIMER_ERROR_S = 0.002  # uvloop counts whole milliseconds
 
 
+async def wait_shared[Result](future: asyncio.Future[Result]) -> Result:
+    """Wait for a future that outlives a cancelled caller.
+
+    `asyncio.shield` would log an error if it fails after that, such as an expected outage.
+    """
+    if not future.done():
+        await asyncio.wait([future])
+    return future.result()
+
+
 def is_cancelled() -> bool:
     """Whether the current task itself is being cancelled, as opposed to a task that it awaits."""
     task = asyncio.current_task()
@@ -106,7 +116,7 @@ class Batcher[T, Result]:
             # If all callers are cancelled, nothing else retrieves the task's exception.
             self._next_batch.add_done_callback(retrieve_exception)
         try:
-            return await asyncio.shield(self._next_batch)
+            return await wait_shared(self._next_batch)
         except asyncio.CancelledError:
             if is_cancelled():
                 raise

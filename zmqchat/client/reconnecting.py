@@ -73,7 +73,9 @@ class Reconnector:
 
         Raises an error if the client has stopped reconnecting.
         """
-        session = await asyncio.shield(self._session)
+        if not (pending := self._session).done():
+            await asyncio.wait([pending])  # `shield` logs a failure that follows a timeout
+        session = pending.result()
         if session.is_closed:
             await asyncio.sleep(0)  # let `_run_session` replace the closed session
             return await self.session()

@@ -61,9 +61,10 @@ class NodeSession:
         """Wait for WELCOME; raise `Unreachable` after a timeout."""
         try:
             async with asyncio.timeout(WELCOME_TIMEOUT_S):
-                return await asyncio.shield(self._welcome)
+                await asyncio.wait([self._welcome])  # `shield` logs a failure after the timeout
         except TimeoutError:
             raise Unreachable("timeout: no WELCOME from the node") from None
+        return self._welcome.result()
 
     async def keep_alive(self) -> None:
         """Send a ping in each interval; raise `Unreachable` if one goes unanswered.

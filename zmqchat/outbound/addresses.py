@@ -15,7 +15,7 @@ import ssl
 import weakref
 from typing import Any
 
-from zmqchat.tasks import retrieve_exception
+from zmqchat.tasks import retrieve_exception, wait_shared
 from zmqchat.timeouts import scaled
 
 RESOLVE_TIMEOUT_S = scaled(4.0)
@@ -51,7 +51,7 @@ class CheckedResolver:
             lookup.add_done_callback(retrieve_exception)
         try:
             async with asyncio.timeout(RESOLVE_TIMEOUT_S):
-                results = await asyncio.shield(lookup)
+                results = await wait_shared(lookup)
         except TimeoutError:
             raise OSError(f"timeout while resolving {host}") from None
         except socket.gaierror as error:

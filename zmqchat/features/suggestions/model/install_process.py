@@ -17,6 +17,7 @@ from zmqchat.config.proxy import PROXY_VARIABLES
 from zmqchat.features.suggestions.model.files import ModelError
 from zmqchat.file_access import describe_os_error
 from zmqchat.process import exit_with_parent
+from zmqchat.tasks import wait_shared
 
 _NICENESS = 10
 _STOP_TIMEOUT_S = 2.0
@@ -33,7 +34,7 @@ async def install(folder: Path, proxy: str | None, on_progress: Callable[[float]
     )
     following = asyncio.ensure_future(asyncio.to_thread(_follow, process, on_progress))
     try:
-        error = await asyncio.shield(following)
+        error = await wait_shared(following)
     except asyncio.CancelledError:
         process.terminate()
         await asyncio.wait([following], timeout=_STOP_TIMEOUT_S)
