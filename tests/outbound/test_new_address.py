@@ -97,8 +97,8 @@ async def test_a_correction_while_the_mail_leaves(answered, monkeypatch):
     async with answered() as shop:
         send = shop.post.gateway.send
 
-        async def correct_meanwhile(*arguments):
-            result = await send(*arguments)
+        async def correct_meanwhile(*arguments, **options):
+            result = await send(*arguments, **options)
             await shop.enter(RIGHT)
             return result
 

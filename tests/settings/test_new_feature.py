@@ -91,7 +91,7 @@ class WeatherInstallation:
         wait_until(lambda: read() == text, f"the job to see {text!r}", state=read)
 
     def connect(self):
-        return contextlib.closing(sqlite3.connect(self.folder / "zmqchat.db", PATIENCE_S))
+        return contextlib.closing(sqlite3.connect(self.folder / "zmqchat.db", timeout=PATIENCE_S))
 
     def dump(self):
         with self.connect() as connection:

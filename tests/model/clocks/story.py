@@ -98,7 +98,10 @@ class Story:
         await self.wait()
 
     def _sql(self, statement: str, *values: object) -> list[tuple]:
-        with contextlib.closing(sqlite3.connect(self._file, PATIENCE_S)) as database, database:
+        with (
+            contextlib.closing(sqlite3.connect(self._file, timeout=PATIENCE_S)) as database,
+            database,
+        ):
             return database.execute(statement, values).fetchall()
 
     def _word(self) -> str:
