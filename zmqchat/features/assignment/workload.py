@@ -48,4 +48,5 @@ def count_snoozed(database: Database, agents: Collection[str], viewer: Viewer) -
     table = ConversationTable
     query = table.select(table.assignee, fn.COUNT(table.id)).group_by(table.assignee)
     is_theirs = table.assignee.in_(list(agents)) & (table.is_done == 0)
-    return dict(fetch_rows(database, query.where(is_theirs, IS_SNOOZED, visible(viewer))))
+    is_snoozed = fn.COALESCE(IS_SNOOZED, 0)  # hides `waiting_since`, whose index SQLite prefers
+    return dict(fetch_rows(database, query.where(is_theirs, is_snoozed, visible(viewer))))
