@@ -91,8 +91,9 @@ async def test_a_wrong_address_drains_no_other_node(tmp_path):
     async with two_nodes(tmp_path) as cluster:
         first, second = cluster.nodes
         await cluster.register_crashed(second.record.internal_url)
-        health = first.services.cluster.peers.health_by_name
-        await until("n3 is known", lambda: "n3" in health(), health)
+        for node in (first, second):  # either may get a request
+            health = node.services.cluster.peers.health_by_name
+            await until("n3 is known", lambda health=health: "n3" in health(), health)
         response = await cluster.request("/api/cluster/drain", {"node": "n3"})
         assert b"the address of node n3 leads to n2; set its internal_url" in response.body
         config = second.services.config
