@@ -68,6 +68,10 @@ def connections(folders: Folders) -> list[Run]:
     return alternate(("connects",), [CHECKOUT], settings, folders.scratch, RUNS)
 
 
+def large_files(folders: Folders) -> list[Run]:
+    return alternate(("memory",), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
+
+
 def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
     plan = PLAN._replace(only=names, runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
@@ -149,6 +153,7 @@ PARTS: dict[str, Callable[[Folders], list[Run]]] = {
     "uptime": partial(cluster, ("ageing",)),
     "speed": speed,
     "connections": connections,
+    "large-files": large_files,
     "searches": searches,
     "presence": presence,
     "faults": faults,

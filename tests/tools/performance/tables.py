@@ -105,6 +105,25 @@ TABLES: dict[str, Rows] = {
         _row("statements per conversation", _AGES, "statements_each"),
         _row("events for an idle desk", _AGES, "idle_events"),
     ),
+    "large files": (
+        ("Job", "Memory"),
+        *(
+            (title, f"{{memory_rise.{figure}_mib with range}} MiB more")
+            for title, figure in (
+                ("send an answer with 25 MiB", "one_answer"),
+                ("send three at once", "three_answers"),
+                ("serve a transcript with 16 MiB of photos", "transcript"),
+                ("show one line of HTML beside a PDF of 25 MiB", "original"),
+                ("start the parser, and receive an e-mail with 25 MiB by IMAP", "fetched_mail"),
+                ("the same, posted", "posted_mail"),
+            )
+        ),
+        (
+            "three answers, a received e-mail, transcripts and a chat together",
+            "{memory_together.peak_mib with range} MiB in all, from {memory_together.before_mib}",
+        ),
+        ("the node, five seconds later", "{memory_together.after_without_parser_mib} MiB"),
+    ),
     "searches": (
         ("Search", "Time"),
         ("median", "{sqlite.median_ms} ms"),
