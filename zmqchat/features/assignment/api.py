@@ -80,7 +80,7 @@ class WorkloadHandler(ApiHandler):
         counts = await store.read(workload.read, pictures, self.viewer)  # None: unassigned
         other_assignees = sorted(user for user in counts if user and user not in pictures)
         names = await store.read(accounts.display_names, [*pictures, *other_assignees])
-        snoozed = await store.read(workload.count_snoozed, [*filter(None, counts)], self.viewer)
+        snoozed = await store.read(workload.count_snoozed, self.viewer)
 
         def make_row(user: str) -> AgentWorkload:
             return AgentWorkload(
@@ -88,7 +88,7 @@ class WorkloadHandler(ApiHandler):
                 name=names.get(user, user),
                 state=get_presence(user),
                 picture=pictures.get(user),
-                snoozed=snoozed.get(user, 0),
+                snoozed=snoozed[user],
                 **msgspec.structs.asdict(counts[user]),
             )
 

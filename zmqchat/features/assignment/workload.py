@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection
 
 import msgspec
@@ -11,6 +12,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.rows import IS_SNOOZED
 from zmqchat.store.db.visibility import Viewer, visible
+from zmqchat.store.messages.conversation_lists import SNOOZED_IDS
 from zmqchat.store.models import ConversationTable, fetch_rows
 
 
@@ -44,9 +46,8 @@ def read(
     return counts
 
 
-def count_snoozed(database: Database, agents: Collection[str], viewer: Viewer) -> dict[str, int]:
+def count_snoozed(database: Database, viewer: Viewer) -> Counter[str | None]:
+    """Count by assignee. Only the snoozed cases are read."""
     table = ConversationTable
-    query = table.select(table.assignee, fn.COUNT(table.id)).group_by(table.assignee)
-    is_theirs = table.assignee.in_(list(agents)) & (table.is_done == 0)
-    is_snoozed = fn.COALESCE(IS_SNOOZED, 0)  # hides `waiting_since`, whose index SQLite prefers
-    return dict(fetch_rows(database, query.where(is_theirs, is_snoozed, visible(viewer))))
+    query = table.select(table.assignee).where(table.id.in_(SNOOZED_IDS), visible(viewer))
+    return Counter(name for (name,) in fetch_rows(database, query))
