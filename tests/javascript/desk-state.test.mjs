@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { matchesFilter } from "../../zmqchat/pages/desk/state/filter-rules.js";
 import { Presence } from "../../zmqchat/pages/desk/state/presence.js";
 import {
   isUnanswered,
@@ -172,6 +173,45 @@ test("desk replies do not count as unread", () => {
   });
   const actual = [...counts, roster.unreadCount("ann")];
   assert.deepEqual(actual, [1, 0, 0, 1, 2, 0]);
+});
+
+test("a label stays with its ended topic, but not after its removal", () => {
+  const state = (version, status, entries, labels) => ({ version, status, entries, labels });
+  const row = (one, earlierLabels) => (roster) =>
+    roster.merge({
+      conversation: "ann",
+      lastSeq: 1,
+      deskReadSeq: 0,
+      lastMessage: null,
+      case: one,
+      earlierLabels,
+    });
+  const event = (one) => (roster) => roster.onCaseChange({ conversation: "ann", case: one });
+  const [open, done] = [state(1, "open", 0, [7]), state(2, "done", 1, [7])];
+  const returned = state(3, "open", 1, []);
+  const stories = {
+    returns: [true, row(done, []), event(returned)],
+    "closed and returned during an outage": [true, row(open, []), event(returned)],
+    "a late row": [true, event(returned), row(done, [])],
+    "loaded later": [true, row(returned, [7]), event(state(4, "done", 2, []))],
+    "removed from the new topic": [true, row(state(2, "open", 1, [7]), [7]), event(returned)],
+    removed: [false, row(open, []), event(state(2, "open", 0, []))],
+    "removed when done": [false, row(done, []), event(state(3, "done", 1, []))],
+    reopened: [
+      false,
+      row(done, []),
+      event(state(3, "open", 2, [7])),
+      event(state(4, "open", 2, [])),
+    ],
+    "a row corrects": [false, row(done, []), event(returned), row(returned, [])],
+  };
+  for (const [name, [isInAll, ...steps]] of Object.entries(stories)) {
+    const roster = new Roster();
+    for (const step of steps) step(roster);
+    const { case: last, earlierLabels } = roster.summary("ann");
+    assert.equal(matchesFilter({ label: "7" }, "ann", last, earlierLabels), isInAll, name);
+    assert.equal(matchesFilter({ label: "7" }, "ann", last), false, name);
+  }
 });
 
 // Conversations active during the reload stay, and an aborted reload drops none.

@@ -109,9 +109,14 @@ def store_all(transactions, conversations):
         return table.insert(values).execute(transactions.database)
 
     with transactions.write() as now_ms:
+        for label in (1, 2):
+            insert(models.LabelTable, id=label, name=label, folded_name=label, colour=1)
         for one in conversations:
             _store_customer(insert, one, now_ms)
-            _store_texts(insert, one, _store_case(insert, one))
+            row_id = _store_case(insert, one)
+            _store_texts(insert, one, row_id)
+            topic = insert(models.TopicTable, conversation=row_id, first_seq=1, started_at=0)
+            insert(models.TopicLabelTable, topic=topic, label=one.label)
 
 
 def _store_customer(insert, one, now_ms):
@@ -146,7 +151,6 @@ def _store_case(insert, one):
         assignee=one.assignee,
         is_done=one.status == "done",
         snoozed_at=1 if one.status == "snoozed" else None,
-        labels=f",{one.label},",
         is_urgent=one.is_urgent,
     )
 

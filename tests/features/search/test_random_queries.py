@@ -73,7 +73,6 @@ async def test_queries_agree_with_a_plain_filter(tmp_path, db, monkeypatch, seed
     shop = [plain_filter.invent(chance, number) for number in range(80)]
     async with two_teams(tmp_path, database=db.url) as here:
         store = here.node.services.store
-        await call(here, "root", "/api/labels", {"name": "Returns"})
         await store.write(plain_filter.store_all, shop)
         await index_customers(store)
         with_results = 0

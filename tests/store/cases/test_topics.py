@@ -13,9 +13,11 @@ from zmqchat.errors import Refused
 from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.privacy import privacy, purge
+from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.store.cases import case_entries, cases, topics
+from zmqchat.store.cases.case_events import Snooze
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.topic_rules import StatusEntry, TopicSpan, split_topics
 from zmqchat.store.jobs.conversion import convert_old_data
@@ -112,6 +114,49 @@ def test_correction_to_thanks_removes_the_new_topic():
     assert found == [TopicSpan(1, 0, done), TopicSpan(3, 0)]
 
 
+async def test_only_waiting_and_mine_keep_to_the_current_topic(db):
+    lists = conversation_lists
+
+    async def find(label):
+        page = {"before": None, "limit": 9, "label": label.id}
+        query = ConversationQuery(filters=[f"label:{label.id}"])
+        requests = {
+            "all": (lists.list_heads, page),
+            "search": (
+                lists.list_heads,
+                page | {"label": None, "conditions": query.list_conditions()},
+            ),
+            "waiting": (lists.list_waiting, page),
+            "mine": (lists.list_heads, page | {"assignee": "anna"}),
+            "snoozed": (lists.list_snoozed, page),
+        }
+        return [
+            name for name, (read, one) in requests.items() if await desk.store.read(read, **one)
+        ]
+
+    async def row_labels():
+        (head,) = await desk.store.read(lists.list_named, ["u1"])
+        return head.case.labels, head.earlier_labels
+
+    async with open_desk(db) as desk:
+        bug, returns, unused = await desk.create("Bug", "Returns", "Unused")
+        await desk.play(ASK, bug, CaseAction.DONE)
+        assert await row_labels() == ((bug.id,), ())
+        await desk.play(ASK)
+        assert await row_labels() == ((), (bug.id,))
+        await desk.play(returns, CaseAction.TAKE)
+        assert await row_labels() == ((returns.id,), (bug.id,))
+        assert await find(bug) == ["all", "search"]
+        assert await find(returns) == ["all", "search", "waiting", "mine"]
+        await desk.store.write(cases.act, "u1", Snooze(ANNA, seq=2))
+        assert await find(bug) == ["all", "search", "snoozed"]
+        assert await find(unused) == []
+        await desk.play(bug, CaseAction.DONE, ASK)
+        assert await row_labels() == ((), (bug.id, returns.id))
+        await desk.store.write(labels.delete, bug.id)
+        assert await find(bug) == []
+
+
 async def test_labels_and_ratings_stay_with_their_topic(db):
     async with open_desk(db) as desk:
         delivery, returns = await desk.create("Delivery", "Returns")
@@ -123,9 +168,7 @@ async def test_labels_and_ratings_stay_with_their_topic(db):
 
         stored = await store_draft(desk.store, draft("u1", ASK))
         assert stored.case.labels == ()
-        assert await desk.listed(delivery) == []
         await desk.play(returns)
-        assert (await desk.listed(delivery), await desk.listed(returns)) == ([], ["u1"])
         assert [(one.labels, one.agent, one.rating) for one in await desk.topics()] == [
             ([delivery.id], "Anna", "bad"),
             ([returns.id], None, None),

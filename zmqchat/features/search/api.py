@@ -88,7 +88,7 @@ class ConversationSearchHandler(CancellingHandler):
 
         With dates, the matching message or note must have been written from `since` to just before
         `until`. For other matches, any message or note counts. `filters` takes the values of
-        `filter` in `/api/conversations`, and also `label:ID` and `status:snoozed`.
+        `filter` in `/api/conversations`, and also `status:snoozed` and `label:ID`, on any topic.
 
         There are no further matches only if `next` is null, even if the page is short or empty.
         Otherwise pass it as `before`. A page has each conversation once, but a later page can

@@ -10,7 +10,7 @@ from msgspec import Meta
 
 from zmqchat.errors import InvalidField
 from zmqchat.protocol.names import MAX_NAME_CHARS
-from zmqchat.store.cases.topics import has_label
+from zmqchat.store.cases.topics import had_label
 from zmqchat.store.db.rows import IS_SNOOZED
 from zmqchat.store.messages.list_filters import MAX_FILTERS, parse_filters
 
@@ -46,7 +46,7 @@ class ConversationQuery(msgspec.Struct, frozen=True, forbid_unknown_fields=True)
         conditions, others = [], []
         for text in dict.fromkeys(self.filters):
             if label := _LABEL.fullmatch(text):
-                conditions.append(has_label(int(label[1])))
+                conditions.append(had_label(int(label[1])))
             elif text == "status:snoozed":
                 conditions.append(IS_SNOOZED)
             else:

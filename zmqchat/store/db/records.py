@@ -138,6 +138,7 @@ class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
     subject: str = ""  # of an e-mail thread
     contact: str = ""  # the address of an e-mail conversation
     answered_seq: int = 0  # the end of the newest answer, if that is after desk_read_seq
+    earlier_labels: tuple[int, ...] = ()  # the label ids of all topics before the current one
 
 
 class ConversationState(NamedTuple):

@@ -18,7 +18,12 @@ from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.store.cases.case_history import is_notice
-from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
+from zmqchat.store.cases.topics import (
+    had_label,
+    has_label,
+    narrow_to_rare_label,
+    select_earlier_labels,
+)
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -57,10 +62,13 @@ def list_heads(
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is a pagination cursor.
 
-    ``assignee`` restricts the list to that agent's open conversations.
+    ``assignee`` restricts the list to that agent's open conversations. ``label`` then matches the
+    current topic, and otherwise any topic.
     """
     sort_column = ConversationTable.updated_at
-    query = _heads_query(viewer, label).where(IS_LISTED, *conditions)
+    query = _heads_query(viewer).where(IS_LISTED, *conditions)
+    if label is not None:
+        query = query.where(had_label(label) if assignee is None else has_label(label))
     query = query.order_by(sort_column.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
@@ -88,7 +96,9 @@ def list_waiting(
 ) -> list[ConversationHead]:
     """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
-    query = _heads_query(viewer, label).where(since.is_null(False), *conditions)
+    query = _heads_query(viewer).where(since.is_null(False), *conditions)
+    if label is not None:
+        query = query.where(has_label(label))
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _resolve_cursor(database, before, since, viewer)
@@ -108,7 +118,9 @@ def list_snoozed(
     """List snoozed conversations by wake-up time. Those without one come last."""
     table = ConversationTable
     wakes_at = fn.COALESCE(table.snoozed_until, _NEVER_MS)
-    query = _heads_query(viewer, label).where(table.id.in_(SNOOZED_IDS), IS_LISTED, *conditions)
+    query = _heads_query(viewer).where(table.id.in_(SNOOZED_IDS), IS_LISTED, *conditions)
+    if label is not None:
+        query = query.where(had_label(label))
     query = query.order_by(wakes_at, table.customer).limit(limit)
     if before is not None:
         match = _WAKE_CURSOR.fullmatch(before)
@@ -144,7 +156,7 @@ def get_heads(
     """Return the list rows of those conversations that exist and are visible."""
     heads: list[ConversationHead] = []
     for batch in batched(conversations):
-        query = _heads_query(viewer, None).where(ConversationTable.customer.in_(batch))
+        query = _heads_query(viewer).where(ConversationTable.customer.in_(batch))
         heads += _read_heads(database, query, ConversationTable.updated_at, viewer)
     return {head.conversation: head for head in heads}
 
@@ -157,7 +169,7 @@ def list_named(database: Database, conversations: Collection[str]) -> list[Conve
 
 @PreparedQuery
 def _select_named(names: list[str]) -> Any:
-    return _heads_query(UNRESTRICTED, None).where(ConversationTable.customer.in_(names), IS_LISTED)
+    return _heads_query(UNRESTRICTED).where(ConversationTable.customer.in_(names), IS_LISTED)
 
 
 def _select_answered_seq() -> Any:
@@ -181,16 +193,15 @@ def _select_answered_seq() -> Any:
     return peewee.Case(None, [(table.last_seq > table.desk_read_seq, newest)], 0)
 
 
-_ANSWERED_SEQ = _select_answered_seq()
+# Without an alias, peewee guesses a type from the SQL text, which MySQL uses as the name.
+_COMPUTED_ROW = (_select_answered_seq(), select_earlier_labels().alias("earlier_labels"))
 
 
-def _heads_query(viewer: Viewer, label: int | None) -> Any:
+def _heads_query(viewer: Viewer) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
     )
-    query = ConversationTable.select(ConversationTable.id, *STATE_ROW, *MESSAGE_ROW, _ANSWERED_SEQ)
-    if label is not None:
-        query = query.where(has_label(label))
+    query = ConversationTable.select(ConversationTable.id, *STATE_ROW, *MESSAGE_ROW, *_COMPUTED_ROW)
     return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
 
 
@@ -288,8 +299,8 @@ def _head_from_row(
     row: tuple[Any, ...], sort_value: int, viewer: Viewer, withdrawn: set[int]
 ) -> ConversationHead:
     row_id, state = row[0], state_from_row(row[1 : 1 + len(STATE_ROW)])
-    newest = MessageRow._make(row[1 + len(STATE_ROW) : -1])
-    answered_seq = row[-1]
+    newest = MessageRow._make(row[1 + len(STATE_ROW) : -len(_COMPUTED_ROW)])
+    answered_seq, earlier_labels = row[-len(_COMPUTED_ROW) :]
     # A message may have arrived, and been withdrawn, since the row was read.
     withdrawn_seqs = tuple(sorted(seq for seq in withdrawn if seq <= state.last_seq))
     return ConversationHead(
@@ -304,6 +315,7 @@ def _head_from_row(
         cursor=f"{sort_value}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
         withdrawn_seqs=withdrawn_seqs,
         answered_seq=answered_seq if answered_seq > state.desk_read_seq else 0,
+        earlier_labels=tuple(sorted(map(int, earlier_labels.split(",")))) if earlier_labels else (),
     )
 
 

@@ -128,10 +128,13 @@ class ConversationsHandler(ApiHandler):
         scope=Scope.READ,
     )
     async def get(self) -> None:
-        """`list` selects the conversations, and `label` filters them by their current topic.
+        """`list` selects the conversations, and `label` filters them.
 
         `waiting` returns those with a waiting customer, longest wait first. `mine` returns those
         that are assigned to the caller and not done, and `snoozed` those that are snoozed.
+
+        In `waiting` and `mine`, `label` matches the current topic, whose labels are `case.labels`.
+        In the other lists it matches any topic, so also a row's `earlierLabels`.
 
         `order=queue` implies `waiting`, uses [the desk's order](../owners/queue.md#the-order), and
         fills each row's [`queue`](inbox-rules.md#rows-of-the-queue). A row whose place changes

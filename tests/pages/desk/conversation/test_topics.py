@@ -33,7 +33,6 @@ def test_each_topic_has_its_own_labels(windows, staff):
     desk.filter_by("Label", "Delivery")
     expect(desk.person("Lars")).to_have_count(0)
     expect(desk.person("Kim")).to_be_visible()
-    desk.filter_by("Label", "All labels")
 
     for act in ("reopen", "done"):
         admin.request(f"/api/conversations/{kim.user}/case", {"act": act, "seq": 1})
@@ -44,6 +43,9 @@ def test_each_topic_has_its_own_labels(windows, staff):
     expect(earlier).to_have_count(1)
     expect(earlier).to_contain_text("Delivery")
     expect(earlier).to_contain_text("Anna")
+    expect(page.get_by_role("tab", name="All")).to_have_attribute("aria-selected", "true")
+    expect(desk.person("Kim")).to_contain_text("Can I send it back?")  # the filter keeps her
+    desk.filter_by("Label", "All labels")
     page.keyboard.press("Alt+l")
     expect(page.locator("#label-options")).to_contain_text("Earlier topicsDeliveryAll labels")
     field.fill("ret")

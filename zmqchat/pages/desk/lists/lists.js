@@ -268,7 +268,8 @@ export class Lists {
         continue;
       }
       const { filter } = this.lastingFilter.switchTab(this.query, list);
-      const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
+      const getEarlierLabels = (/** @type {string} */ name) => (list === "all" ? roster.summary(name).earlierLabels : null);
+      const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name), getEarlierLabels(name)));
       const sections = this.#split(list, filter, known);
       const isNext = this.queue.goesByRows ? (/** @type {string} */ name) => this.queue.isNextRow(name) : undefined;
       const { rows, next } =

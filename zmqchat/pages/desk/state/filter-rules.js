@@ -19,14 +19,18 @@ import { sortSnoozed } from "./queue.js";
  * @param {ListFilter} filter
  * @param {string} name the conversation
  * @param {Case | null} state null for a customer who has not written
+ * @param {number[] | null} [earlierLabels] those of earlier topics, which only "All" matches
  */
-export function matchesFilter({ status, assignee, team, label, channel }, name, state) {
+export function matchesFilter(filter, name, state, earlierLabels) {
+  const { status, assignee, team, label, channel } = filter;
   return Boolean(
     (status === undefined || (state && STATUSES[status](state))) &&
       (assignee === undefined || (state?.assignee ?? "") === assignee) &&
       (team === undefined || state?.team === team) &&
       (channel === undefined || getCustomerChannel(name) === channel) &&
-      (label === undefined || state?.labels?.includes(Number(label))),
+      (label === undefined ||
+        state?.labels?.includes(Number(label)) ||
+        earlierLabels?.includes(Number(label))),
   );
 }
 

@@ -207,7 +207,9 @@ export class AgentQueue {
     if (this.#isLive(name)) return true; // no list may leave a live chat unanswered
     if (this.#list.query.tab === "mine" && !this.isMine(name)) return false;
     if (this.#list.query.tab === "online" && !this.#sources.presence.isHere(name)) return false;
-    return matchesFilter(this.#list.query.filter, name, this.#getCase(name));
+    const { tab, filter } = this.#list.query;
+    const earlierLabels = tab === "all" ? this.#sources.roster.summary(name).earlierLabels : null;
+    return matchesFilter(filter, name, this.#getCase(name), earlierLabels);
   }
 
   /** @param {string} name whether neither a colleague nor a scheduled answer takes care of it */
