@@ -142,6 +142,52 @@ def test_turbo(windows, shop):
     expect(widget.bubble("from Tom")).to_have_count(0)
 
 
+def test_one_user_in_two_firms(windows, shop):
+    """Headless tabs always have the focus, so the test sends the event itself."""
+    recipe = shop.put(STUB + (ROOT / "docs/memberships.js").read_text(encoding="utf-8"))
+
+    def send_token(route):
+        route.fulfill(body=make_token(f"shop:zoe-{route.request.url.rpartition('=')[2]}"))
+
+    def make_page(firm):
+        return shop.origin + shop.put(f"""<!doctype html><title>App</title>
+            <link rel="icon" href="data:,"><script src="{recipe}"></script>
+            <script>setChatMembership("zoe", "{firm}")</script>
+            <script async src="{shop.chat}/widget.js?site=shop"></script>""")
+
+    def prepare(page):
+        page.context.route("**/chat-token?*", send_token)
+
+    def write(widget, firm, text):
+        widget.launcher.click()
+        widget.say(text)
+        expect(widget.frame.locator("#who")).to_have_text(f"zoe-{firm}")
+        assert widget.user == f"shop:zoe-{firm}"
+
+    acme = Widget(windows.page(make_page("acme"), prepare=prepare))
+    write(acme, "acme", "Delete this workspace")
+    globex = Widget(acme.page.context.new_page())
+    globex.page.goto(make_page("globex"))
+    write(globex, "globex", "Our invoice")
+    expect(acme.iframe).to_have_count(0)
+
+    acme.page.evaluate("dispatchEvent(new Event('focus'))")
+    expect(globex.iframe).to_have_count(0)
+    write(acme, "acme", "Is it gone?")
+    expect(acme.frame.locator(".message")).to_contain_text(["Delete this", "Is it gone?"])
+    expect(acme.bubble("Our invoice")).to_have_count(0)
+    acme.box.fill("A draft")
+    frame = acme.iframe.element_handle()
+    acme.page.evaluate("dispatchEvent(new Event('focus'))")  # the same tab again
+    assert frame.evaluate("(frame) => frame.isConnected")
+    expect(acme.box).to_have_value("A draft")
+
+    write(globex, "globex", "It is wrong")  # its window has never lost the focus
+    globex.sees("Our invoice")
+    expect(globex.bubble("Is it gone?")).to_have_count(0)
+    expect(acme.iframe).to_have_count(0)
+
+
 PRODUCT = """<main style="height: 3000px"><input id="street"><table style="width: 560px"></table>
     <div id="trap" hidden><button id="ask">Ask</button></div>
     <dialog id="help"><form method="dialog"><button onclick="zmqchat('open')">Chat</button></form>
