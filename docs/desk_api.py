@@ -1,4 +1,4 @@
-"""REST calls, argument checks and a webhook server for triage.py, warehouse.py and staff.py."""
+"""REST calls, argument checks and a webhook server for the examples beside this file."""
 
 import base64
 import hmac

@@ -37,7 +37,7 @@ def config_with_sections(**sections: Any) -> str:
         (
             [{**HOOK, "events": ["message", "typing"]}],
             "webhooks[0].events[1]: expected one of message, opened, waiting, done, rated, edited,"
-            " delivery, customer, got typing",
+            " delivery, customer, case, got typing",
         ),
         ([{"url": HOOK["url"]}], "webhooks[0].secret_file: missing; expected a file path"),
         ([HOOK, HOOK], "webhooks[1].url: duplicate of webhooks[0].url"),

@@ -69,7 +69,7 @@ async def test_events_are_signed_complete_and_in_order(tmp_path: Path) -> None:
 def test_a_sample_contains_what_the_guide_names(kind: str) -> None:
     guide = (Path(__file__).parents[2] / "docs/developers/webhooks.md").read_text(encoding="utf-8")
     (contents,) = re.findall(rf"^\| `{kind}` \|[^|]*\|(.*)\|$", guide, re.MULTILINE)
-    optional = {"message", "case", "rating", "delivery", "email"}
+    optional = {"message", "case", "rating", "delivery", "email", "labels"}
     event = json.loads(encode_event(sample_event(EventKind(kind), DESK, 0)))
     assert optional & set(event) == optional & set(re.findall(r"`(\w+)`", contents))
 

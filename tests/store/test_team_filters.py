@@ -70,8 +70,15 @@ async def test_receiver_gets_only_events_of_its_teams(db):
             await store_draft(store, draft("u1", team))
         await store.write(cases.act, "u1", Close(ANNA))
         await store.write(cases.rate, "u1", Rating.GOOD, "")
-        assert await kinds(store, "sales") == ["opened", "waiting", "message"]
-        assert await kinds(store) == ["opened", "waiting", *["message"] * 3, "done", "rated"]
+        assert await kinds(store, "sales") == ["opened", "waiting", "case", "message"]
+        assert await kinds(store) == [
+            "opened",
+            "waiting",
+            "message",
+            *["case", "message"] * 2,
+            "done",
+            "rated",
+        ]
 
 
 async def test_list_cursors_do_not_count_hidden_conversations(db):

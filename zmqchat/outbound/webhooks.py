@@ -23,6 +23,7 @@ from zmqchat.protocol.cases import Case, Rating, Status
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryReport, DeliveryState
 from zmqchat.protocol.webhooks import (
+    ConversationLabel,
     Event,
     EventKind,
     RatingDetails,
@@ -165,7 +166,7 @@ class WebhookClient:
 def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
     """Return an event with all fields of its kind, about a customer who does not exist."""
     customer, now = "v-0000000000000000", iso_time(now_ms)
-    message = case = rating = delivery = None
+    message = case = rating = delivery = labels = None
     if kind in (EventKind.MESSAGE, EventKind.EDITED):
         message = Message(
             "0" * 16, 1, customer, customer, desk_account, None, "Test", now, None, "text"
@@ -178,6 +179,9 @@ def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
         delivery = DeliveryReport(customer, 1, EMAIL_CHANNEL, DeliveryState.SENT, None, 1, now)
     elif kind is EventKind.DONE:
         case = Case(Status.DONE, None, None, version=2, entries=1)
+    elif kind is EventKind.CASE:
+        labels = [ConversationLabel(0, "Test", current=True)]
+        case = Case(Status.OPEN, None, None, version=2, entries=0, labels=(0,))
     else:
         deadline = iso_time(now_ms + AnswerTargets().chat_s * 1000)
         case = Case(Status.OPEN, now, None, version=1, entries=0, deadline=deadline)
@@ -195,4 +199,5 @@ def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
         test=True,
         delivery=delivery,
         email=email,
+        labels=labels,
     )

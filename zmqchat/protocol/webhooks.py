@@ -32,11 +32,12 @@ class EventKind(enum.StrEnum):
     EDITED = "edited"  # a message was edited or withdrawn
     DELIVERY = "delivery"  # the delivery state of an answer has changed
     CUSTOMER = "customer"  # an agent edited the customer's name or e-mail address
+    CASE = "case"  # the labels, the assignee, the team or the urgency have changed
     ANSWER = "answer"  # an agent replied; used only for e-mail notifications
 
 
 WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.ANSWER)
-_OPT_IN_KINDS = (EventKind.EDITED, EventKind.DELIVERY, EventKind.CUSTOMER)
+_OPT_IN_KINDS = (EventKind.EDITED, EventKind.DELIVERY, EventKind.CUSTOMER, EventKind.CASE)
 DEFAULT_WEBHOOK_KINDS = tuple(kind for kind in WEBHOOK_KINDS if kind not in _OPT_IN_KINDS)
 
 
@@ -46,6 +47,14 @@ class RatingDetails(msgspec.Struct, frozen=True):
     rating: str  # a `cases.Rating` value
     msg: str
     agent: str | None  # the account of the agent who last answered
+
+
+class ConversationLabel(msgspec.Struct, frozen=True):
+    """A label of any topic of a conversation."""
+
+    id: int
+    name: str
+    current: bool  # the current topic has it
 
 
 class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
@@ -64,6 +73,7 @@ class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     email: str | None = None  # where e-mails now go, "" if nowhere
     subject: str = ""  # of an e-mail thread
     contact: str = ""  # the address of an e-mail conversation; the same in all its threads
+    labels: list[ConversationLabel] | None = None
 
 
 encode_event = msgspec.json.Encoder().encode

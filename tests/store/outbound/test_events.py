@@ -21,9 +21,19 @@ from tests.store.stores import (
 )
 from tests.support.cases import action
 from tests.support.dates import believe, confirm_date
-from zmqchat.protocol.cases import CaseAction, Rating
-from zmqchat.protocol.webhooks import EventKind
-from zmqchat.store.cases import cases
+from zmqchat.errors import Refused
+from zmqchat.features.labels import queries as labels
+from zmqchat.protocol.cases import AssignmentReason, CaseAction, Rating
+from zmqchat.protocol.webhooks import DEFAULT_WEBHOOK_KINDS, ConversationLabel, EventKind
+from zmqchat.store.cases import case_entries, cases
+from zmqchat.store.cases.case_events import (
+    Give,
+    GiveBack,
+    MarkNotUrgent,
+    MarkUrgent,
+    Reassign,
+    Take,
+)
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.events import Events, Receiver
@@ -54,7 +64,7 @@ async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
         story: list[tuple[str | CaseAction | Rating, list[str]]] = [
             ("customer", ["opened", "waiting", "message"]),
             ("customer", ["message"]),
-            ("anna", ["message"]),
+            ("anna", ["case", "message"]),
             ("customer", ["waiting", "message"]),
             (CaseAction.TAKE, []),
             (CaseAction.DONE, ["done"]),
@@ -74,7 +84,61 @@ async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
         async with one_batch(store, db):
             sent = [send(store, draft("u2", "x", agent=by)) for by in (None, "anna", None)]
         await asyncio.gather(*sent)
-        assert await kinds(store) == [*["opened", "waiting", "message"] * 2, *["message"] * 2]
+        assert await kinds(store) == [
+            "opened",
+            "waiting",
+            "message",
+            "opened",
+            "waiting",
+            "case",
+            *["message"] * 3,
+        ]
+
+
+async def test_labels_handovers_and_urgency_queue_a_case_event(db: TempDatabase) -> None:
+    only_cases = frozenset({EventKind.CASE})
+    receivers = [
+        Receiver("all", only_cases),
+        Receiver("sales", only_cases, teams=frozenset({"sales"})),
+        Receiver("default", frozenset(map(EventKind, DEFAULT_WEBHOOK_KINDS))),
+    ]
+    async with opened(db, receivers=receivers) as store:
+        bug, tax = [await store.write(labels.create, name) for name in ("BUG-1", "Tax")]
+        await store_draft(store, draft("u1", "Where is it?"))
+        assert await kinds(store) == []
+
+        async def count(function, *args) -> int:
+            await store.write(function, "u1", *args)
+            return len(await kinds(store))
+
+        assert await count(labels.apply, [bug.id]) == 1
+        assert await count(labels.apply, [bug.id]) == 0
+        assert await count(labels.apply, [], [bug.id]) == 1
+        with pytest.raises(Refused, match="unknown label"):
+            await count(labels.apply, [bug.id, 99])
+        assert await count(cases.add_note, ANNA, "A secret", None) == 0
+        assert await count(cases.act, MarkUrgent(ANNA)) == 1
+        assert await count(cases.act, MarkNotUrgent(ANNA)) == 1
+        assert await count(cases.act, Take(ANNA)) == 1
+        assert await count(cases.act, GiveBack(ANNA, seen="anna")) == 1
+        version = (await store.read(case_entries.read_case, "u1")).version
+        assert await count(cases.handle, Reassign(version, "anna", AssignmentReason.AVAILABLE)) == 1
+        assert await kinds(store, "sales") == []
+        assert await count(cases.act, Give(ANNA, team="sales", seen="anna", note="A secret")) == 1
+        assert await kinds(store, "sales") == ["case"]
+
+        await store.write(labels.apply, "u1", [bug.id])
+        await store.write(cases.act, "u1", action(CaseAction.DONE, ANNA))
+        await store_draft(store, draft("u1", "And my invoice?"))
+        await store.write(labels.apply, "u1", [tax.id])
+        (late,) = await waiting(store, "all")
+        expected = [
+            ConversationLabel(bug.id, "BUG-1", False),
+            ConversationLabel(tax.id, "Tax", True),
+        ]
+        assert [one.event.labels for one in late] == [expected] * 3
+        assert "secret" not in repr(late)
+        assert "case" not in await kinds(store, "default")
 
 
 async def test_events_cost_one_statement_per_batch(db: TempDatabase) -> None:

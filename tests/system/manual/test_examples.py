@@ -1,4 +1,4 @@
-"""Runs docs/triage.py, warehouse.py and staff.py, each with the scopes in its docstring."""
+"""Runs the programs of docs/developers/examples.md, each with the scopes in its docstring."""
 
 import asyncio
 import contextlib
@@ -17,6 +17,7 @@ from tests.support.ports import free_ports
 from tests.support.processes import Process
 from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
+from tests.system.manual.issue_tracker import issue_tracker
 from tests.web.one_node import GENEROUS
 from tests.web.world import world
 from zmqchat.config import Webhook
@@ -153,6 +154,56 @@ async def test_warehouse_misses_nothing_after_a_set_back(tmp_path, lead_ms):
         assert "My tent" in copies
 
 
+async def test_a_label_opens_one_issue_and_its_reporters_hear_of_the_fix_once(tmp_path):
+    async def label(customer, name, change="add"):
+        one = await shop.call("/api/labels", {"name": name})
+        await shop.call(f"/api/conversations/{customer}/labels", {change: [one["id"]]}, "anna")
+
+    async def count_notices():
+        names = await shop.cases()
+        return {
+            name: sum(one.interim for one in await shop.stored_messages(name)) for name in names
+        }
+
+    async with open_shop(tmp_path, "tracker", "case") as shop, issue_tracker() as tracker:
+        shop.env |= tracker.variables
+        ann, ben, carl = [
+            await shop.write(who, "The export fails.") for who in ("ann", "ben", "carl")
+        ]
+        for customer in (ann, ben, carl):
+            await label(customer, "BUG-Export")
+        await label(ann, "Returns")
+        await shop.act(ann, "done")
+        await shop.write("ann", "Any news?")  # a new topic, before the program has heard of any
+        tracker.lost_responses = 1
+        with shop.start("listen", shop.port) as listener:
+            await wait_for_events(listener, 5)
+            await label(carl, "BUG-Export", "remove")
+            await label(carl, "BUG-Import")
+            await wait_for_events(listener, 7)
+        export, other = tracker.issues
+        assert (export["title"], other["title"]) == ("BUG-Export", "BUG-Import")
+        assert "export fails" not in str(tracker.issues)
+        other |= {"state": "closed", "state_reason": "not_planned"}
+        await shop.run("notify")
+        assert await count_notices() == {ann: 0, ben: 0, carl: 0}
+
+        export |= {"state": "closed", "state_reason": "completed"}
+        waiting_since = (await shop.cases())[ann]["waitingSince"]
+        unnotified = (tmp_path / "tracker.db").read_bytes()
+        assert (await shop.run("notify")).count("notified") == 2
+        assert await shop.run("notify") == ""
+        (tmp_path / "tracker.db").write_bytes(unnotified)  # as after a crash
+        path = f"/api/customers/{ben}/erasure"
+        await eventually(lambda: shop.call(path, {"confirm": "erase"}), lambda one: one["done"])
+        assert f"skipped {ben}" in await shop.run("notify")
+        assert await count_notices() == {ann: 1, carl: 0}
+        assert (await shop.cases())[ann]["waitingSince"] == waiting_since
+        assert ben.encode() not in (tmp_path / "tracker.db").read_bytes()
+        shop.env["TRACKER_TOKEN"] = "revoked"
+        assert "issue 2: HTTP Error 401" in await shop.run("notify", exit_code=1)
+
+
 async def test_a_successor_gets_the_waiting_customer(tmp_path):
     async with open_shop(tmp_path, "staff") as shop:
         await shop.act(await shop.write("carl", "Hello?"), "take")
@@ -181,6 +232,7 @@ async def test_a_successor_gets_the_waiting_customer(tmp_path):
         ("warehouse.py sync", {"ZMQCHAT_URL": ""}, "ZMQCHAT_URL: expected"),
         ("warehouse.py listen 9002", {}, "WEBHOOK_SECRET is empty"),
         ("staff.py leave cara", {"ZMQCHAT_TOKEN": ""}, "ZMQCHAT_TOKEN: expected"),
+        ("tracker.py notify", {"TRACKER_URL": ""}, "TRACKER_URL: expected"),
         ("triage.py 90001", {}, "expected a port"),
         ("bot.py faq.token", {}, "An example bot"),
         ("bridge.py http:// app /dev/null 9000", {}, "/dev/null: expected YAML"),

@@ -85,7 +85,8 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " waiting: a customer started to wait for an answer; done: a conversation was marked as"
         " done; rated: a customer rated a conversation; edited: a message was edited or withdrawn;"
         " delivery: an answer was e-mailed, or an attempt failed; customer: an agent edited the"
-        " customer's name or e-mail address.",
+        " customer's name or e-mail address; case: the labels, the assignee, the team or the"
+        " urgency changed.",
     ] = msgspec.field(default_factory=lambda: list(DEFAULT_WEBHOOK_KINDS))
     internal: Annotated[
         bool,

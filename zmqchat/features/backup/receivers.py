@@ -11,6 +11,7 @@ from zmqchat.features.backup.changes import RepeatedChanges, audit
 from zmqchat.features.backup.stored_secrets import describe, hash_owner, read_cards
 from zmqchat.features.backup.table_copy import Row
 from zmqchat.settings.merging import decode_values
+from zmqchat.settings.stored_values import to_stored
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.settings import stored_settings
@@ -59,7 +60,8 @@ def switch_off(
             was_ended = later[card] == (address, True) and str(card) not in with_secret
         if was_ended and not is_off:
             row = stored.get(card, CardRow())
-            text = msgspec.json.encode((decode_values(row) or {}) | _OFF[card.section]).decode()
+            values = (decode_values(row) or {}) | _OFF[card.section]
+            text = msgspec.json.encode(to_stored(values)).decode()
             stored_settings.save(database, card, CardRow(text, row.version + 1, now_ms))
             audit(transactions, now_ms, "setting_changed", None, str(card))
             result.kept.append(f"switched off: {describe(card)}")

@@ -95,6 +95,7 @@ def apply(
             if set(add).issubset(case.labels) and set(remove).isdisjoint(case.labels):
                 return case
             raise repeats.CaseChanged(case)
+        before = transactions.events.lock_heads(database.cursor(), [customer])
         case_entries.update_case(database, now_ms, where, {}, new_entries=0)
         conversation = topics.find_conversation(database, customer)
         topic_id = None if conversation is None else topics.sync(database, conversation)
@@ -114,7 +115,9 @@ def apply(
                 reason="too_many",
             )
         ConversationTable.update(labels=topics.encode_labels(ids)).where(where).execute(database)
-        return case_entries.read_case(database, customer)
+        case = case_entries.read_case(database, customer)
+        transactions.events.add_change(database.cursor(), before, customer, case, now_ms)
+        return case
 
 
 def _parse_name(text: str) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
 
 _MESSAGE, _ANSWER = EventKind.MESSAGE, EventKind.ANSWER  # cached, since enum lookups are slow
-_CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
+_CASE_CHANGE_KINDS = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE, EventKind.CASE}
 
 
 class AnswerRouter(Protocol):
@@ -202,3 +202,12 @@ def case_change_events(before: Case | None, after: Case) -> Iterator[EventKind]:
     old_waiting_since = None if before is None else before.waiting_since
     if after.waiting_since is not None and after.waiting_since != old_waiting_since:
         yield EventKind.WAITING
+    if _get_handling(before) != _get_handling(after):
+        yield EventKind.CASE
+
+
+def _get_handling(case: Case | None) -> tuple[set[int], str | None, str | None, bool]:
+    """Return the parts of a case whose changes `EventKind.CASE` reports."""
+    if case is None:
+        return set(), None, None, False
+    return set(case.labels), case.assignee, case.team, case.urgent

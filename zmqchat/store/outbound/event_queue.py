@@ -15,9 +15,11 @@ from peewee import fn
 
 from zmqchat import backoff
 from zmqchat.protocol import webhooks
+from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
-from zmqchat.protocol.webhooks import EventKind, RatingDetails
+from zmqchat.protocol.webhooks import ConversationLabel, EventKind, RatingDetails
+from zmqchat.store.cases import topics
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log, believed_date, key_values
 from zmqchat.store.db.bulk import RowChange
@@ -183,8 +185,11 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
     state_ids = [row.about for row in found if row.kind == EventKind.DELIVERY]
     states = delivery_states.read_by_id(database, state_ids)
     headings = contacts.read_headings(database, {row.customer for row in found})
+    labelled = {row.customer for row in found if row.kind == EventKind.CASE}
+    labels = topics.read_label_names(database, labelled)
     queued = []
-    for row_id, at_ms, tries, kind, about, display_name, name, case in found:
+    for row_id, at_ms, tries, kind, about, display_name, name, case_row in found:
+        case = make_case(*case_row)
         message = messages.get(about) if kind in _MESSAGE_KINDS else None
         rating = ratings.get(about) if kind == EventKind.RATED else None
         delivery = states.get(about) if kind == EventKind.DELIVERY else None
@@ -197,16 +202,22 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
             conversation=name,
             display_name=display_name or name,
             message=message,
-            case=make_case(*case) if about is None else None,
+            case=case if about is None else None,
             rating=rating,
             delivery=delivery,
             email=None if profile is None else profile.preferred_email,
             subject=heading.subject,
             contact=heading.contact,
+            labels=_describe_labels(labels[name], case) if kind == EventKind.CASE else None,
         )
         is_complete = about is None or any((message, rating, delivery))
         queued.append(QueuedEvent(row_id, at_ms, tries, kind, event if is_complete else None))
     return queued
+
+
+def _describe_labels(names: dict[int, str], case: Case) -> list[ConversationLabel]:
+    """Include earlier topics, since a new one may have begun while the event was queued."""
+    return [ConversationLabel(label, name, label in case.labels) for label, name in names.items()]
 
 
 @PreparedQuery

@@ -35,6 +35,7 @@ const EVENT_LABELS = {
   edited: "webhooks.edited",
   delivery: "webhooks.delivery",
   customer: "webhooks.customer",
+  case: "webhooks.case",
 };
 const URL_INPUT_OPTIONS = {
   ...NO_AUTOCORRECT,
