@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import itertools
+import re
 import typing
 from urllib.parse import urlencode
 
@@ -112,6 +113,8 @@ async def sweep(here, who, user, file="0" * 32, reply="0" * 32):
 def stable_body(operation, response):
     if operation.id == "postConversationSearch":
         return data_of(response) | {"time": None}
+    if operation.id == "getNumbers":  # the previous period is named after the current minute
+        return re.sub(rb"(?m)^previous,[^,]*", b"previous", response.body)
     return b"" if operation.id in RANDOM_RESPONSES else response.body
 
 
