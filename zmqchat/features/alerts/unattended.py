@@ -17,7 +17,7 @@ from zmqchat.protocol.cases import (
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_history import is_notice
-from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED
+from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED, first_new_time
 from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -158,7 +158,7 @@ def list_alerted(database: Database, now_ms: int, where: Any) -> list[str]:
 
 
 def _last_message_ms() -> Any:
-    """Select the time of the joined last message. A bot's notice is no reason for an alert."""
+    """Select the time of the joined last message. A notice is no reason for an alert."""
     message = MessageTable.alias()
     others = message.select(message.create_time).where(
         message.conversation == ConversationTable.id, ~is_notice(message)
@@ -169,9 +169,7 @@ def _last_message_ms() -> Any:
 
 def _resumed_ms() -> Any:
     """Select the time of the first message after an import."""
-    table, message = ConversationTable, MessageTable.alias()
-    is_first = (message.conversation == table.id) & (message.seq == table.imported_seq + 1)
-    return Case(None, [(IS_IMPORTED, message.select(message.create_time).where(is_first))])
+    return Case(None, [(IS_IMPORTED, first_new_time())])
 
 
 def _is_bot(database: Database, name: str) -> bool:

@@ -114,6 +114,7 @@ def _owes_answer(database: Database, row: ConversationTable, since: int) -> bool
     unsettled = message.select(message.id).where(
         message.conversation == row.id,
         message.author.not_in([row.customer, SYSTEM_AUTHOR.account]),
+        ~message.is_agent_notice,
         _is_written_since(since) | case_history.may_be_lost(),
     )
     is_owed = case_history.has_scheduled_answer(to_latest=False) | fn.EXISTS(unsettled)

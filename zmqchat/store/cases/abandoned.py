@@ -97,6 +97,7 @@ def _find_successor(database: Database, customer: str) -> str | None:
         .join(table, on=table.id == message.conversation)
         .join(user, on=user.name == message.author)
         .where(table.customer == customer, message.seq > table.imported_seq)
+        .where(~message.is_agent_notice)
         .where(user.role.in_([Role.AGENT, Role.ADMIN]), user.disabled_at.is_null(), ~user.is_bot)
     )
     successor: str | None = query.order_by(message.seq).limit(1).scalar(database)

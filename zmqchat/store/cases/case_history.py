@@ -238,9 +238,9 @@ def is_answer(customer: Any) -> Any:
 
 
 def is_notice(message: Any = MessageTable) -> Any:
-    """Match the interim messages of bots."""
+    """Match the interim messages of bots, and what an agent has written to many customers."""
     bots = UserTable.select(UserTable.id).where(UserTable.name == message.author, _IS_BOT)
-    return message.is_interim & fn.EXISTS(bots)
+    return message.is_interim & (message.is_agent_notice | fn.EXISTS(bots))
 
 
 def has_failed() -> Any:
@@ -317,10 +317,10 @@ def select_human_answers(customer: Any) -> Any:
 
 
 def find_template(database: Database, row: ConversationTable, seq: int) -> Answer | None:
-    """Return a person's interim message, unless the customer has written since."""
+    """Return a messenger's template, unless the customer has written since."""
     message = MessageTable
     query = message.select(message.create_time, message.author)
-    query = query.join(UserTable, on=UserTable.name == message.author).where(~_IS_BOT)
+    query = query.join(UserTable, on=UserTable.name == message.author).where(~is_notice())
     query = query.where(message.conversation == row.id, message.seq == seq, message.is_interim)
     for sent_at, author in fetch_rows(database, query):
         if find_question_time(database, row, message.seq > seq) is None:
@@ -368,7 +368,7 @@ def is_assigned_by_hand(*, by_assignee: bool) -> Any:
         message.conversation == table.id,
         message.seq > entry.seq,
         message.author == table.assignee,
-        ~message.is_withdrawn,
+        ~message.is_withdrawn & ~message.is_agent_notice,
     )
     is_by_assignee = entry.author == table.assignee
     is_handover = (entry.assignee == table.assignee) & (entry.author != SYSTEM_AUTHOR.account)

@@ -13,6 +13,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     articles are offered         -       -                               -
     an article helped (7)        done    no                              -
     an agent writes              -       no                              the agent, if none
+      a notice to many           -       -                               -
     a bot writes                 -       no                              -
       a notice                   -       -                               -
       a first one, `startDone`   done    -                               -

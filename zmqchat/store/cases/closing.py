@@ -101,9 +101,12 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
     )
     latest = fetch_rows(database, closings.order_by(entry.id.desc()).limit(1))
     reason, seq = latest[0] if latest else (None, None)
-    if reason == ClosingReason.INACTIVE:
-        return True
-    return _has_question(database, answers.where(message.seq > (seq or 0)))
+    later = answers.where(message.seq > (seq or 0))
+    if reason == ClosingReason.INACTIVE and not later.where(message.is_agent_notice).exists(
+        database
+    ):
+        return True  # the reminder has asked
+    return _has_question(database, later)
 
 
 def _has_question(database: Database, texts: Any) -> bool:

@@ -1,7 +1,8 @@
 """Imported conversations.
 
-One is *dormant* until its first new message. It is listed and counted like any other, but causes no
-alert, reminder, automatic assignment or automatic closing: its wait may have ended elsewhere.
+One is *dormant* until its first new message, other than an agent's notice. It is listed and counted
+like any other, but causes no alert, reminder, automatic assignment or automatic closing: its wait
+may have ended elsewhere.
 """
 
 from __future__ import annotations
@@ -17,7 +18,31 @@ from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.models.imports import ImportOriginTable
 
 IS_IMPORTED = ConversationTable.imported_seq > 0
-IS_DORMANT = IS_IMPORTED & (ConversationTable.imported_seq == ConversationTable.last_seq)
+
+
+def first_new_time() -> Any:
+    """Select the time of the message that has woken a conversation, unless it has expired."""
+    table, first, later = ConversationTable, MessageTable.alias(), MessageTable.alias()
+    others = later.select(later.create_time).where(
+        later.conversation == table.id, later.seq > table.imported_seq, ~later.is_agent_notice
+    )
+    after_notices = [(first.is_agent_notice, others.order_by(later.seq).limit(1))]
+    query = first.select(Case(None, after_notices, first.create_time))
+    return query.where(first.conversation == table.id, first.seq == table.imported_seq + 1)
+
+
+def _is_dormant() -> Any:
+    """Notices are counted, since retention may have deleted the other messages."""
+    table, message = ConversationTable, MessageTable.alias()
+    notices = message.select(fn.COUNT(message.id)).where(
+        message.conversation == table.id, message.seq > table.imported_seq, message.is_agent_notice
+    )
+    new_count = table.last_seq - table.imported_seq
+    shortcuts = [(~IS_IMPORTED, 0), (new_count == 0, 1), (first_new_time() >= 0, 0)]
+    return Case(None, shortcuts, new_count == notices) == 1
+
+
+IS_DORMANT = _is_dormant()
 
 
 def woken_at() -> Any:
@@ -25,11 +50,8 @@ def woken_at() -> Any:
 
     Once retention has deleted that message, the end of the imported history stands in for it.
     """
-    table, message = ConversationTable, MessageTable.alias()
-    first = message.select(message.create_time).where(
-        message.conversation == table.id, message.seq == table.imported_seq + 1
-    )
-    return Case(None, [(IS_IMPORTED & ~IS_DORMANT, fn.COALESCE(first, history_end(), 0))], 0)
+    at = fn.COALESCE(first_new_time(), history_end(), 0)
+    return Case(None, [(IS_IMPORTED & ~IS_DORMANT, at)], 0)
 
 
 def history_end() -> Any:

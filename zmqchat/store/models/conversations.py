@@ -71,6 +71,7 @@ class MessageTable(Table):
     wants_person = peewee.BooleanField(default=False)
     is_interim = peewee.BooleanField(default=False)
     is_generated = peewee.BooleanField(default=False)
+    is_agent_notice = peewee.BooleanField(default=False)  # interim, but no messenger's template
 
     class Meta:
         indexes = (
