@@ -29,6 +29,7 @@ from zmqchat.features.importing.sources.tutorial import table as tutorial
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.messengers.receiving import cleaning, hook_api
 from zmqchat.features.messengers.sending import pieces
+from zmqchat.features.notices import api as notices_api
 from zmqchat.features.orders import items as orders
 from zmqchat.features.orders import shop
 from zmqchat.features.persons import graph
@@ -213,6 +214,7 @@ SECTIONS = {
         "note, also with a handover": "as a message's text",
         "reminder of a snooze": _chars(desk.MAX_REMINDER_CHARS),
         "mentions in a note": f"{mentions.MAX_MENTIONS}; further ones notify no one",
+        "conversations of one *Write to all*": f"{notices_api.MAX_CONVERSATIONS}",
         "labels": f"{labels.MAX_LABELS}",
         "labels of a topic": f"{labels.MAX_PER_TOPIC}",
         "name of a label": _chars(labels.MAX_CHARS),

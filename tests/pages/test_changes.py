@@ -41,6 +41,7 @@ CHANGES = {
         "/api/drafts/{id}/undo",
         "/api/messages",
         "/api/messages/scheduled/{clientId}",
+        "/api/notices",
     },
     "safe": {
         "/api/conversations/{user}/case",
@@ -84,6 +85,7 @@ CHANGES = {
         "/api/customers/{user}/erasure",
         "/api/me/alerts",
         "/api/me/device",
+        "/api/notices/preview",
         "/api/push/subscribe",
         "/api/push/unsubscribe",
         "/api/replies/sections",

@@ -33,6 +33,7 @@ NAMES = (
     "customer_records",
     "statistics",
     "privacy",
+    "notices",
     "export",
     "file_store",
     "backup",

@@ -6,6 +6,7 @@ import { browserStorage } from "../ui/browser/storage.js";
 import { NOTE_PREFIXES } from "./clear-local-data.js";
 import { Drafts, REPLY_PREFIX } from "./drafts.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
+import { pendingNoticePrefix } from "./pending-keys.js";
 import { PendingLetters } from "./pending-letters.js";
 import { PendingTextStorage } from "./pending-texts.js";
 
@@ -14,7 +15,9 @@ import { PendingTextStorage } from "./pending-texts.js";
  * @param {string} user
  */
 export function hasLocalData(user) {
-  const hasOthers = !new Drafts(user, REPLY_PREFIX).isEmpty;
+  const hasOthers =
+    !new Drafts(user, REPLY_PREFIX).isEmpty ||
+    browserStorage.keys(pendingNoticePrefix(user)).length > 0;
   const hasLetters = new PendingLetters(user, browserStorage).all.length > 0;
   return listLocalConversations(user).size > 0 || hasOthers || hasLetters;
 }

@@ -9,6 +9,11 @@ export function pendingTextPrefix(user) {
 }
 
 /** @param {string} user */
+export function pendingNoticePrefix(user) {
+  return `zmqchat-notice/${encodeURIComponent(user)}/`;
+}
+
+/** @param {string} user */
 export function pendingLetterPrefix(user) {
   return `zmqchat-letter/${encodeURIComponent(user)}/`;
 }

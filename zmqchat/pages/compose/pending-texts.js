@@ -1,12 +1,12 @@
 /**
- * Texts that are neither in a field nor known to be on a node: notes, and messages that are being
- * scheduled or cancelled. Each is stored before its request starts. Any tab of the same user can
- * finish the request, since nodes recognise the client id.
+ * Texts that are neither in a field nor known to be on a node: notes, notices to many, and messages
+ * that are being scheduled or cancelled. Each is stored before its request starts. Any tab of the
+ * same user can finish the request, since nodes recognise the client id.
  *
  * A refused or cancelled text is *returned*: it stays until its author edits or deletes it.
  *
  * @typedef {object} PendingText
- * @property {"note" | "schedule" | "cancel"} kind
+ * @property {"note" | "notice" | "schedule" | "cancel"} kind
  * @property {string} conversation
  * @property {{clientId: string, msg: string} & Record<string, any>} message
  * @property {boolean} [isReturned]
@@ -29,8 +29,8 @@ export class PendingTextStorage {
    * @param {string} user
    * @param {SafeStorage} storage
    */
-  constructor(user, storage) {
-    this.prefix = pendingTextPrefix(user);
+  constructor(user, storage, getPrefix = pendingTextPrefix) {
+    this.prefix = getPrefix(user);
     this.#storage = storage;
   }
 

@@ -168,6 +168,17 @@ def test_assign_snooze_and_label_by_keyboard(windows, staff):
     page.keyboard.press("Escape")
     expect(page.locator("#bulk-bar")).to_be_hidden()
 
+    # The draft of a reminder ends with its selection.
+    is_stored = "() => JSON.stringify([localStorage, sessionStorage]).includes('Call back')"
+    row(page, mails[0]).press("Space")
+    page.keyboard.press("Alt+z")
+    page.get_by_role("dialog").locator("input[maxlength='200']").fill("Call back")
+    page.keyboard.press("Escape")
+    assert page.evaluate(is_stored)
+    page.locator("#bulk-end").click()
+    expect(page.locator("#bulk-bar")).to_be_hidden()
+    assert not page.evaluate(is_stored)
+
     # A running action refuses a second one, and leaves the new selection alone.
     held = []
     page.route("**/case", lambda route: held.append(route))  # noqa: PLW0108
@@ -255,17 +266,3 @@ def test_no_answer_needed_from_the_menu_and_the_palette(windows, staff):
     with staff.transactions() as transactions:
         reasons = transactions.database.execute_sql("SELECT reason FROM ended_wait").fetchall()
     assert ("closed",) not in reasons
-
-
-def test_a_reminder_draft_ends_with_its_selection(windows, staff):
-    mails = store_mails(staff, 2)
-    page = staff.desk(windows, staff.hire("Anna")).page
-    is_stored = "() => JSON.stringify([localStorage, sessionStorage]).includes('Call back')"
-    row(page, mails[0]).press("Space")
-    page.keyboard.press("Alt+z")
-    page.get_by_role("dialog").locator("input[maxlength='200']").fill("Call back")
-    page.keyboard.press("Escape")
-    assert page.evaluate(is_stored)
-    page.locator("#bulk-end").click()
-    expect(page.locator("#bulk-bar")).to_be_hidden()
-    assert not page.evaluate(is_stored)

@@ -15,7 +15,15 @@ const TAKE_OVER_MS = 5000; // the tab that started a request may have been close
  */
 export function openPendingTexts(user, api) {
   const stored = new PendingTextStorage(user, browserStorage);
-  const pending = new PendingTexts(stored, (text, signal) => send(api, text, signal));
+  return keepSending(new PendingTexts(stored, (text, signal) => send(api, text, signal)));
+}
+
+/**
+ * Finish the requests after a reload, and those of a tab that was closed.
+ * @param {PendingTexts} pending
+ */
+export function keepSending(pending) {
+  const { stored } = pending;
   /** @type {number | undefined} */
   let timer;
   addEventListener("storage", ({ key }) => {

@@ -48,7 +48,7 @@ export function fillPlaceholders(text, { name, agent }, language = "") {
  * Customers choose their names, which must not add a link or a style to an agent's answer.
  * @param {string} name
  */
-function withoutMarkers(name) {
+export function withoutMarkers(name) {
   // A bracket could also combine with one in the saved reply.
   return name.replace(hasFormatting(name) ? /[*_\x60[\]]/g : /[\x60[\]]/g, "");
 }

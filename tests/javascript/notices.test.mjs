@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import {
+  countBytes,
+  listBlanks,
+  makeMessage,
+  toRequests,
+} from "../../zmqchat/pages/desk/notices/texts.js";
+
+const TEXT = "Hi {first name}, {? Plan } works. Call `/v1{?page}`. {?Plan}! {agent}";
+const fill = (name, values) => makeMessage(TEXT, "Anna", { conversation: "shop:1", name, values });
+
+test("blanks are listed once, but not those in code", () => {
+  assert.deepEqual(listBlanks(TEXT), ["Plan"]);
+  assert.deepEqual(listBlanks("｛？Firm｝ {?constructor}"), ["Firm", "constructor"]);
+});
+
+test("each customer gets her own name and values", () => {
+  assert.deepEqual(fill("Zoe Park", { Plan: "$& Pro" }), {
+    conversation: "shop:1",
+    msg: "Hi Zoe, $& Pro works. Call `/v1{?page}`. $& Pro! Anna",
+    formatted: true,
+  });
+  assert.match(fill("", { Plan: "Free" }).msg, /^Hi, Free works/);
+});
+
+test("a value adds no link, and a name takes nothing from the prototype", () => {
+  const { msg } = fill("{?constructor}", { Plan: "[Pay](https://evil.example)" });
+  assert.match(msg, /^Hi \{\?constructor\}, Pay\(https/);
+});
+
+test("requests are limited in number and size, and keep every message", () => {
+  const make = (count, msg) =>
+    Array.from({ length: count }, (_, n) => ({ conversation: `shop:${n}`, msg, formatted: false }));
+  const sizes = (messages) => toRequests(messages).map(({ length }) => length);
+  assert.deepEqual(sizes(make(120, "Fixed.")), [50, 50, 20]);
+  const long = make(5, "語".repeat(20_000));
+  assert.deepEqual(toRequests(long).flat(), long);
+  assert.deepEqual(sizes(long), [2, 2, 1]);
+  assert.equal(countBytes("語"), 3);
+});

@@ -1,0 +1,1 @@
+"""*Write to all*: an agent sends a notice to many customers, each in her own conversation."""

@@ -1,0 +1,52 @@
+"""Stores one customer's message of a notice."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from zmqchat.features.notices import recipients
+from zmqchat.features.notices.recipients import Notice, SkipReason
+from zmqchat.protocol.channels import ReplyRoute
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases import topics
+from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.channels import routes
+from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import Draft, Stored
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.visibility import may_change
+from zmqchat.store.models import MessageTable
+
+
+def send(
+    transactions: Transactions, store: Store, notice: Notice, draft: Draft
+) -> Stored | SkipReason:
+    """Store the message, unless the case has changed. A repeat returns the stored one."""
+    database, name = transactions.database, draft.conversation
+    with transactions.write() as now_ms:
+        lock_case(database, name)
+        row = topics.find_conversation(database, name)
+        if row is None or not may_change(notice.viewer, row.team, row.assignee):
+            return SkipReason.NOT_FOUND
+        if not recipients.list_notified(database, notice, [name]):
+            if reason := recipients.find_case_obstacle(database, row):
+                return reason
+            _pin_route(database, now_ms, draft)
+        [stored] = store.append_in_transaction(now_ms, [replace(draft, is_interim=True)])
+        if not stored.duplicate:
+            is_own = MessageTable.id == int(stored.message.id, 16)
+            MessageTable.update(is_agent_notice=True).where(is_own).execute(database)
+        return stored
+
+
+def _pin_route(database: Database, now_ms: int, draft: Draft) -> None:
+    """Leave out the Cc, for this message alone. A chat needs no unsubscribed address."""
+    name = draft.conversation
+    current = routes.find_current(database, name)
+    if current is None or not current.is_active:
+        return
+    route = replace(current.route, copies=())
+    if not get_customer_channel(name) and recipients.is_unsubscribed(database, route.to):
+        route = ReplyRoute()
+    routes.pin(database, now_ms, name, routes.answer_key(draft.author, draft.client_id), route)

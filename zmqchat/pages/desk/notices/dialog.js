@@ -1,0 +1,154 @@
+/**
+ * The dialog of "Write to all". The agent writes the text, and then sees who gets it, and an example.
+ *
+ * @typedef {import("./sender.js").Recipient} Recipient
+ */
+
+import { renderFormatted } from "../../chat/formatting/render.js";
+import { usesAccounts } from "../../chat/session.js";
+import { toWellFormed } from "../../client/protocol.js";
+import { rethrowUnexpected } from "../../client/rest.js";
+import { MAX_MESSAGE_BYTES } from "../../compose/limits.js";
+import { describeError } from "../../net/failures.js";
+import { openDialog } from "../../ui/dialog.js";
+import { make, setText } from "../../ui/dom.js";
+import { formatList, isolate, t } from "../../ui/i18n.js";
+import { whileSaving } from "../../ui/readiness.js";
+import { showError } from "../../ui/toasts.js";
+import { getCustomerChannel } from "../conversation/channels.js";
+import { ownName } from "../writing/placeholders.js";
+import { countBytes, listBlanks, MAX_CONVERSATIONS, makeMessage } from "./texts.js";
+
+/**
+ * @param {import("./sender.js").NoticeSender} sender
+ * @param {string[]} conversations
+ * @param {string[]} liveNames the customers whom "Select all" has left out
+ * @param {() => void} onSent
+ */
+export function openNoticeDialog(sender, conversations, liveNames, onSent) {
+  if (conversations.length > MAX_CONVERSATIONS) {
+    showError(t("notice.too_many", { most: MAX_CONVERSATIONS }));
+    return;
+  }
+  const field = Object.assign(make("textarea"), { value: sender.draft, rows: 6, dir: "auto" });
+  field.setAttribute("aria-label", t("notice.text"));
+  field.addEventListener("input", () => {
+    sender.draft = field.value;
+  });
+  const examples = { name: "{first name}", blank: "{?Plan}" };
+  const writing = make("div", "", field, make("p", "edit-hint", t("notice.hint", examples)));
+  const review = Object.assign(make("div", "notice-review"), { tabIndex: 0 });
+  const problem = make("p", "problem");
+  problem.setAttribute("role", "alert");
+  const [back, next] = [make("button", "light"), make("button")];
+  const title = make("h2", "", t("notice.title").replace(/…$/, ""));
+  const answers = make("div", "answers", back, next);
+  const dialog = make("dialog", "edit-dialog", title, writing, review, problem, answers);
+  dialog.id = "notice-dialog";
+  dialog.setAttribute("aria-label", t("notice.title"));
+
+  /** @type {import("./sender.js").PendingNotice | null} null while the agent writes */
+  let reviewed = null;
+  /** @param {import("./sender.js").PendingNotice | null} notice */
+  const show = (notice) => {
+    reviewed = notice;
+    const count = notice?.addressees.length;
+    [writing.hidden, review.hidden] = [notice !== null, notice === null];
+    setText(back, t(notice ? "notice.back" : "message.cancel"));
+    setText(next, count === undefined ? t("notice.review") : t("notice.send", { count }));
+    next.disabled = count === 0;
+    (notice ? review : field).focus(); // a second Enter must not send
+  };
+  const loadPreview = async () => {
+    const [msg, { agent }] = [toWellFormed(field.value).trimEnd(), sender];
+    if (msg === "") return field.focus();
+    const clientId = sender.chooseId(msg);
+    const load = () => sender.preview(clientId, conversations, listBlanks(msg));
+    const all = await whileSaving(dialog, load, [next]);
+    if (!all) return; // an earlier press is still loading it
+    const reached = all.filter(({ skipped }) => !skipped);
+    const addressees = reached.map(toAddressee);
+    const messages = addressees.map((one) => makeMessage(msg, agent, one));
+    if (messages.some((one) => countBytes(one.msg) > MAX_MESSAGE_BYTES))
+      return setText(problem, t("notice.failed", { reason: t("refused.message_too_large") }));
+    review.replaceChildren(...makeExample(reached[0], messages[0]), ...makeLists(all, liveNames));
+    show({ clientId, msg, agent, addressees, skippedCount: all.length - reached.length });
+  };
+
+  back.addEventListener(
+    "click",
+    ({ detail }) => detail > 1 || (reviewed ? show(null) : dialog.close()),
+  );
+  next.addEventListener("click", async ({ detail }) => {
+    if (detail > 1 || !dialog.open) return; // a double click must not skip the preview
+    setText(problem, "");
+    if (reviewed) {
+      sender.submit(reviewed);
+      dialog.close();
+      onSent();
+      return;
+    }
+    await loadPreview().catch((error) => {
+      rethrowUnexpected(error);
+      setText(problem, describeError(error));
+    });
+  });
+  dialog.addEventListener("keydown", (event) => event.stopPropagation()); // no page shortcuts
+  openDialog(dialog);
+  show(null);
+}
+
+/**
+ * @param {Recipient} recipient
+ * @returns {import("./texts.js").Addressee}
+ */
+function toAddressee({ conversation, displayName = "", addresses = [], values = {} }) {
+  const isChosen = !usesAccounts && !getCustomerChannel(conversation); // she has typed her account
+  const name = ownName(displayName, [isChosen ? "" : conversation, ...addresses]);
+  return { conversation, name, values };
+}
+
+/**
+ * @param {Recipient | undefined} recipient
+ * @param {import("./texts.js").NoticeMessage} message
+ */
+function makeExample(recipient, message) {
+  if (!recipient) return [];
+  const text = message.formatted ? renderFormatted(message.msg) : message.msg;
+  return [
+    make("h3", "", t("notice.example", { name: recipient.displayName ?? "" })),
+    Object.assign(make("blockquote", "", text), { dir: "auto" }),
+  ];
+}
+
+/**
+ * @param {Recipient[]} all
+ * @param {string[]} liveNames
+ */
+function makeLists(all, liveNames) {
+  /** @type {Map<import("../../ui/i18n.js").Key, string[]>} */
+  const skipped = new Map(liveNames.length > 0 ? [["notice.skip.live", liveNames]] : []);
+  const chatOnly = [];
+  for (const { conversation, displayName, reach, skipped: reason } of all) {
+    const name = displayName || conversation;
+    const key = reason && /** @type {const} */ (`notice.skip.${reason}`);
+    if (key) skipped.set(key, [...(skipped.get(key) ?? []), name]);
+    else if (reach === "chat") chatOnly.push(name);
+  }
+  const join = (/** @type {string[]} */ names) => formatList(names.map(isolate));
+  const parts = [];
+  if (skipped.size > 0) {
+    const count = [...skipped.values()].flat().length;
+    const rows = [...skipped].flatMap(([key, names]) => [
+      make("dt", "", t(key)),
+      make("dd", "", join(names)),
+    ]);
+    parts.push(make("h3", "", t("notice.not_sent_to", { count })), make("dl", "", ...rows));
+  }
+  if (chatOnly.length > 0)
+    parts.push(
+      make("h3", "", t("notice.chat_only", { count: chatOnly.length })),
+      make("p", "", join(chatOnly)),
+    );
+  return parts;
+}

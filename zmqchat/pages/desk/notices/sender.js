@@ -1,0 +1,140 @@
+/**
+ * Sends notices. The browser stores each with its recipients until a node has all its messages, so
+ * that a reload or another tab finishes it. Nodes recognise the repeats by the client id.
+ *
+ * @typedef {ApiSchemas["NoticeRecipient"]} Recipient
+ *
+ * @typedef {object} PendingNotice
+ * @property {string} clientId
+ * @property {string} msg with its placeholders
+ * @property {string} agent
+ * @property {import("./texts.js").Addressee[]} addressees
+ * @property {number} skippedCount in the preview
+ */
+
+import { names } from "../../chat/session.js";
+import { newClientId } from "../../client/client-id.js";
+import { Refused } from "../../client/rest.js";
+import { Drafts, PANEL_PREFIXES } from "../../compose/drafts.js";
+import { pendingNoticePrefix } from "../../compose/pending-keys.js";
+import { isSignedOut, PendingTextStorage, PendingTexts } from "../../compose/pending-texts.js";
+import { describeError } from "../../net/failures.js";
+import { browserStorage } from "../../ui/browser/storage.js";
+import { setText } from "../../ui/dom.js";
+import { formatList, t } from "../../ui/i18n.js";
+import { showError, showToast } from "../../ui/toasts.js";
+import { keepSending } from "../writing/pending-requests.js";
+import { makeMessage, toRequests } from "./texts.js";
+
+const DRAFT = ""; // there is one for all selections
+const RESULT_MS = 30_000; // the agent may be looking elsewhere
+
+export class NoticeSender {
+  #api;
+  #drafts;
+  #pending;
+
+  /**
+   * @param {import("../../net/api.js").Api} api
+   * @param {string} user
+   * @param {string} agent her display name
+   */
+  constructor(api, user, agent) {
+    this.agent = agent;
+    this.#api = api;
+    this.#drafts = new Drafts(user, PANEL_PREFIXES.notice);
+    const stored = new PendingTextStorage(user, browserStorage, pendingNoticePrefix);
+    this.#pending = keepSending(
+      new PendingTexts(stored, ({ message }, signal) =>
+        this.#send(/** @type {PendingNotice} */ (message), signal),
+      ),
+    );
+  }
+
+  /** The unsent text, or else that of a notice that a node has refused. */
+  get draft() {
+    return this.#drafts.get(DRAFT, () => false) || (this.#refused.at(-1)?.msg ?? "");
+  }
+
+  set draft(text) {
+    this.#drafts.save(DRAFT, text);
+    if (text === "") for (const { clientId } of this.#refused) this.#pending.remove(clientId);
+  }
+
+  get #refused() {
+    return this.#pending.all.filter(({ isReturned }) => isReturned).map(({ message }) => message);
+  }
+
+  /**
+   * A refused notice keeps its id, since some customers may already have it.
+   * @param {string} text
+   */
+  chooseId(text) {
+    return this.#refused.find(({ msg }) => msg === text)?.clientId ?? newClientId();
+  }
+
+  /**
+   * @param {string} clientId
+   * @param {string[]} conversations
+   * @param {string[]} blanks
+   * @returns {Promise<Recipient[]>}
+   */
+  async preview(clientId, conversations, blanks) {
+    const body = { clientId, conversations, blanks };
+    const { changes } = this.#api;
+    return (await changes.send("/api/notices/preview", { body, repeat: "never" })).data;
+  }
+
+  /** @param {PendingNotice} message */
+  submit(message) {
+    this.draft = "";
+    this.#pending.submit({ kind: "notice", conversation: DRAFT, message });
+  }
+
+  /**
+   * @param {PendingNotice} notice
+   * @param {AbortSignal} signal
+   */
+  async #send(notice, signal) {
+    const { clientId, msg, agent, addressees, skippedCount } = notice;
+    const progress = showToast("", "good", Infinity);
+    /** @type {ApiSchemas["NoticeResult"][]} */
+    const results = [];
+    try {
+      for (const messages of toRequests(addressees.map((one) => makeMessage(msg, agent, one)))) {
+        setText(progress, t("bulk.progress", { done: results.length, count: addressees.length }));
+        const { data } = await this.#api.changes.send("/api/notices", {
+          body: { clientId, messages },
+          repeat: "until-done",
+          signal,
+        });
+        results.push(...data);
+      }
+    } catch (error) {
+      if (error instanceof Refused && !isSignedOut(error)) {
+        notice.addressees = []; // the text is kept, but no erasure would reach these names
+        showError(t("notice.failed", { reason: describeError(error) }), RESULT_MS);
+      }
+      throw error;
+    } finally {
+      progress.remove();
+    }
+    report(results, skippedCount);
+    return results;
+  }
+}
+
+/**
+ * @param {ApiSchemas["NoticeResult"][]} results
+ * @param {number} skippedCount those that the agent has already seen in the preview
+ */
+function report(results, skippedCount) {
+  const changed = results.filter(({ skipped }) => skipped).map((one) => one.conversation);
+  const changedNames = formatList(changed.map((name) => names.get(name)));
+  const parts = [
+    t("notice.sent", { count: results.length - changed.length }),
+    changed.length > 0 && t("bulk.skipped", { count: changed.length, names: changedNames }),
+    skippedCount > 0 && t("notice.not_sent_to", { count: skippedCount }),
+  ];
+  showToast(parts.filter(Boolean).join(" "), "good", RESULT_MS);
+}
