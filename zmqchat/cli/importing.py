@@ -68,11 +68,21 @@ def _source_command(read_options: Callable[..., _SourceOptions]) -> click.Comman
     @config_option
     @click.option("--dry-run", is_flag=True, help="Only report what would be imported.")
     @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+    @click.option(
+        "--site",
+        metavar="NAME",
+        hidden=read_options.__name__ not in ("chatwoot", "intercom"),  # the others refuse it
+        help="Import each contact that has a user id as that user of the site NAME.",
+    )
     @functools.wraps(read_options)
-    def command(file: Path | None, dry_run: bool, as_json: bool, **options: Any) -> int:
+    def command(
+        file: Path | None, dry_run: bool, as_json: bool, site: str | None, **options: Any
+    ) -> int:
+        if site == "":
+            raise click.BadParameter("it is empty", param_hint="--site")
         config = load_config(file, may_be_new=True)
         fields, access = read_options(**options)
-        fields |= {"source": read_options.__name__, "dryRun": dry_run}
+        fields |= {"source": read_options.__name__, "dryRun": dry_run, "site": site or ""}
         parsed = _parse(fields, access)
         with _choose_database(config, dry_run=dry_run) as url:
             job = _begin(msgspec.structs.replace(config, database=url), *parsed)
@@ -233,15 +243,27 @@ def _begin(config: Config, request: ImportRequest, access: SourceAccess) -> Impo
     from zmqchat.store.db.transactions import OPERATOR
     from zmqchat.store.settings import setup
 
+    if (path := sqlite_path(config.database)) and not Path(path).exists():
+        _check_site(request, config)  # before the database is created
     is_temporary = request.dry_run and sqlite_path(config.database) is not None  # if it is new
     with open_database(config, may_create=True, is_quiet=is_temporary) as transactions:
         if config.auth.mode == "accounts":
             config = merging.read_settings(transactions, config).config
+        _check_site(request, config)
         if not request.dry_run:
             setup.preserve_first_start(transactions)
         return ImportJob(
             state.begin(transactions, request, OPERATOR), request, access, config, OPERATOR
         )
+
+
+def _check_site(request: ImportRequest, config: Config) -> None:
+    from zmqchat.features.importing.sources.request import check_site
+
+    try:
+        check_site(request, [site.name for site in config.auth.sites])
+    except Refused as error:
+        raise click.UsageError(str(error), click.get_current_context()) from None
 
 
 def _execute(job: ImportJob) -> ImportRun:

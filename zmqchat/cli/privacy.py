@@ -225,6 +225,8 @@ def _choose_conversations(
         echo("these linked conversations are included only with --linked", err=True)
     for one in (*names[1:], *found.proven):
         proof = "owns the address" if one in found.proven else "linked"
+        if not graph.find_proven(database, one).isdisjoint((*names, *found.proven)):
+            proof = "the same site user"
         echo(f"included: {one}: {proof}", err=True)
     _report_unproven(transactions, found.unproven, found.tagged)
     return names + found.proven
@@ -309,10 +311,13 @@ def erase(
 
 def _erase_all(transactions: Transactions, config: Config, names: list[str], address: str) -> None:
     from zmqchat.features.installed import DATA
+    from zmqchat.features.persons import graph
     from zmqchat.features.privacy import privacy
 
+    desk = config.support.account
+    with_history = {name for name in names if graph.find_proven(transactions.database, name)}
     for name in reversed(names):  # after an interruption, the rest is still found
-        rows = privacy.erase(transactions, DATA, name, desk=config.support.account)
+        rows = privacy.erase(transactions, DATA, name, desk=desk, may_be_empty=name in with_history)
         echo(f"erased {name}: {format_counts(rows)}")
     if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
         echo(f"erased {address}: {format_counts(rows)}")

@@ -67,6 +67,15 @@ def is_blank(text: str) -> bool:
     )
 
 
+def to_site_user(site: str, user_id: str | int) -> str:
+    """Return the account name of a site's user. It may be invalid; see `name_problem`."""
+    return f"{site}:{user_id}"
+
+
+def is_site_user(customer: str) -> bool:
+    return ":" in customer
+
+
 def get_customer_site(customer: str) -> str:
     """Return a customer's site, or "" if it is unknown.
 

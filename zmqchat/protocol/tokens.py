@@ -27,7 +27,7 @@ import msgspec
 
 from zmqchat.protocol.client_events import PROOF_PREFIX
 from zmqchat.protocol.customer_profile import RawAttributes
-from zmqchat.protocol.names import MAX_NAME_CHARS, clean_name, name_problem
+from zmqchat.protocol.names import MAX_NAME_CHARS, clean_name, name_problem, to_site_user
 
 _PROOF_KEY_LABEL = b"zmqchat continue"  # separates proofs from other uses of the secret
 _NO_LOGIN = "\0"  # no user name starts with it
@@ -198,7 +198,7 @@ class SiteClaims(RawAttributes, frozen=True, kw_only=True):
     @property
     def user(self) -> str:
         """The user's zmqchat account name."""
-        return f"{self.iss}:{self.sub}"
+        return to_site_user(self.iss, self.sub)
 
     @property
     def display_name(self) -> str:

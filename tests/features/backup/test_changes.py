@@ -8,8 +8,8 @@ from tests.features.backup.shop import PASSWORD, Shop
 from tests.store.stores import TempSqlite, draft, opened, store_draft
 from zmqchat.features.backup import carryover
 from zmqchat.features.installed import DATA
-from zmqchat.features.persons import graph
-from zmqchat.features.privacy import privacy
+from zmqchat.features.persons import graph, links
+from zmqchat.features.privacy import ownership, privacy
 from zmqchat.protocol.client_events import WITHDRAWN_TEXT, Role, iso_time
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts, factors, link_access, profiles, teams
@@ -175,7 +175,8 @@ def test_addresses_stay_corrected_and_purged_ones_return(shop):
     assert shop.read(link_access.read, "typo") == ended
 
 
-def test_customers_stay_unsubscribed_and_unlinked(shop):
+@pytest.mark.parametrize("link", [graph.PairState.LINKED, graph.PairState.PROVEN])
+def test_customers_stay_unsubscribed_and_unlinked(shop, link):
     def put(state):
         pair = ("max", "zoe")
         write(shop, lambda store, ms: graph.put(store.database, ms, pair, state, by_agent=True))
@@ -184,7 +185,7 @@ def test_customers_stay_unsubscribed_and_unlinked(shop):
     chat(shop, draft("max", "hello"), draft("zoe", "hello"))
     contact = addresses.Contact("telegram", "telegram-shop", "17")
     name = write(shop, lambda store, now_ms: addresses.get_or_create(store, now_ms, contact))
-    put(graph.PairState.LINKED)
+    put(link)
     shop.run("backup saved")
     put(graph.PairState.SEPARATE)
     key = shop.call(lambda store: customer_profile.address_key(store.erased_names.hash_name, "a@b"))
@@ -194,6 +195,20 @@ def test_customers_stay_unsubscribed_and_unlinked(shop):
     assert shop.read(customer_profile.is_unsubscribed, key)
     assert shop.read(addresses.find_by_customer, name).is_blocked
     assert not shop.read(graph.is_same_person, "max", "zoe")
+
+
+def test_a_users_history_stays_proven_or_erased(shop):
+    shop.add("ann")
+    chat(shop, draft("v-kept", "hello"), draft("v-erased", "hello"))
+    for history, user in (("v-kept", "shop:1"), ("v-erased", "shop:2")):
+        write(shop, lambda store, ms, pair=(history, user): links.link_proven(store, ms, *pair))
+    shop.run("backup saved")
+    for name in ("v-erased", "shop:2"):
+        shop.call(privacy.erase, DATA, name, desk="super_admin", may_be_empty=True)
+    restore_twice(shop)
+    assert shop.read(ownership.find, ["shop:1"]).proven == ["v-kept"]
+    assert list(shop.db.run("SELECT customer FROM conversation")) == [("v-kept",)]
+    assert shop.call(lambda store: store.erased_names.is_erased(store.database, "shop:2"))
 
 
 def test_texts_stay_withdrawn_and_their_customer_waits_again(shop):

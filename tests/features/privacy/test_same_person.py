@@ -14,6 +14,7 @@ from tests.support.accounts import error_of
 from tests.support.client import eventually
 from zmqchat.cli import privacy as commands
 from zmqchat.features.installed import DATA
+from zmqchat.features.persons import links
 from zmqchat.features.privacy import customer_requests, ownership, privacy
 from zmqchat.features.search.service import Search
 
@@ -86,6 +87,33 @@ async def test_the_mail_of_a_verified_address(tmp_path, monkeypatch, route, case
                 assert [line[1] for line in lines if line[0] == "not included"] == unproven
         assert list_exported(exported) == included
         assert await list_names() == kept
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("route", ["request", "command"])
+@pytest.mark.parametrize("name", ["shop:42", "v-first"])
+@pytest.mark.parametrize("has_written", [False, True])
+async def test_a_site_user_and_her_imported_histories(tmp_path, route, name, has_written):
+    async with open_shop(tmp_path) as shop:
+        people, included = Customers(shop.store, Search(shop.store)), {"v-first", "v-second"}
+        for history in included:
+            await people.visitor(history, "")
+            await people.in_transaction(links.link_proven, history, "shop:42")
+        await people.decide("v-first", "link", await people.visitor("typist", ""))
+        if has_written:
+            included.add(await people.visitor("shop:42", ""))
+        if route == "request":
+            path, body = f"/api/customers/{name}", {"confirm": "erase"}
+            exported = (await shop.ask(f"{path}/export")).body.decode()
+            assert (await shop.call(f"{path}/erasure"))["unproven"] == ["typist"]
+            await eventually(lambda: shop.call(f"{path}/erasure", body), lambda one: one["done"])
+        else:
+            exported = (await run(shop, tmp_path, commands.export, "--user", name)).stdout
+            erasure = await run(shop, tmp_path, commands.erase, "--yes", "--user", name)
+            assert "included: v-second: the same site user" in erasure.stderr
+        assert list_exported(exported) == included
+        assert [row["conversation"] for row in await shop.call("/api/conversations")] == ["typist"]
+        assert await shop.store.read(shop.store.transactions.erased_names.is_erased, "shop:42")
 
 
 @pytest.mark.long

@@ -178,18 +178,21 @@ def test_an_upload_is_limited_retried_cancelled_and_continued(windows, start, tm
 
 
 def test_a_run_shows_its_progress_and_continues_without_a_stored_token(windows, start):
-    staff = start()
+    staff = start(sites=[{"name": "shop", "look": {"name": "Wool"}}])
     page = open_as(windows, staff, "Greta", PATH)
     runs = PlayedRuns(staff, page)
     token = page.get_by_role("textbox", name="Access token")
     choose(page, "Chatwoot")
     expect(page.get_by_text("not been tried with a real Chatwoot account")).to_be_visible()
     box(page, "Address of your Chatwoot inbox").fill("desk.invalid/app/accounts/7")
+    page.get_by_role("combobox", name="Signed-in users of").select_option(label="Wool")
     token.fill(TOKEN)
     token.press("Enter")
     shows(page, "Checking your data")
-    runs.advance(1, added=ImportCounts(messages=1))
+    runs.advance(1, added=ImportCounts(messages=1, site_users=9, linked=3))
     runs.end(RunState.DONE)
+    counts(page, "Users who get the history in their own chat", 9)
+    counts(page, "Users whose history is a linked conversation", 3)
     click(page, "Start the import")
     shows(page, "Importing your conversations")
 
@@ -220,7 +223,8 @@ def test_a_run_shows_its_progress_and_continues_without_a_stored_token(windows, 
     token.fill(TOKEN)
     click(page, "Start the import")
     shows(page, "Importing your conversations")
-    request = ImportRequest("chatwoot", url="https://desk.invalid/app/accounts/7", token=TOKEN)
+    url = "https://desk.invalid/app/accounts/7"
+    request = ImportRequest("chatwoot", url=url, token=TOKEN, site="shop")
     assert runs.requests == [replace(request, dry_run=True), request, request]
 
     runs.end(RunState.STOPPED)

@@ -31,6 +31,7 @@ class MockChatwoot(MockDesk):
             "name": f"Customer {customer}",
             "email": f"customer{customer}@example.com",
             "phone_number": None,
+            "identifier": self.user_ids.get(customer),
             "custom_attributes": {"plan": "pro"},
         }
         self.conversations[number] = {

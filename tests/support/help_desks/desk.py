@@ -27,6 +27,7 @@ class MockDesk(Resource):
     def __init__(self) -> None:
         self.conversations: dict[int, Json] = {}
         self.items: dict[int, list[Json]] = defaultdict(list)
+        self.user_ids: dict[int, str | int | None] = {}  # by customer; set before `start`
         self.requests: list[Request] = []
         self.files: dict[str, Response] = {}
         # The next responses for paths with this ending; None closes the connection.

@@ -32,6 +32,7 @@ class MockIntercom(MockDesk):
         super().__init__()
         self.page_size = 150
         self.tickets: dict[str, Json] = {}
+        self.leads: set[int] = set()  # the customers who have not signed in
 
     def start(self, customer: int, text: str, labels: tuple[str, ...] = ()) -> int:
         number, time, contact = next(self.ids), next(self.clock), author(customer)
@@ -109,6 +110,8 @@ class MockIntercom(MockDesk):
             case ["contacts", key]:
                 body = author(int(key, 16)) | {"type": "contact", "phone": None}
                 body["custom_attributes"] = {"plan": "pro"}
+                body["role"] = "lead" if int(key, 16) in self.leads else "user"
+                body["external_id"] = self.user_ids.get(int(key, 16))
             case ["tickets", key] if key in self.tickets:
                 body = {"type": "ticket", "id": key, **self.tickets[key]}
             case ["conversations"]:

@@ -23,7 +23,7 @@ from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.persons import PersonLinkTable
 
 _UNSUBSCRIBED_PREFIX = "no_mail_"  # see `customer_profile.address_key`
-_LINKED, _SEPARATE = "linked", "separate"  # see `PairState`
+_LINKED, _SEPARATE = ("linked", "proven"), "separate"  # see `PairState`
 
 # -- the replaced database ----------------------------------------------------------------------
 
@@ -158,5 +158,5 @@ class CustomerChanges:
         for name, other in pairs:
             update = table.update(state=_SEPARATE, at=self._now_ms)
             is_pair = (table.customer == name) & (table.other == other)
-            if update.where(is_pair, table.state == _LINKED).execute(self._database):
+            if update.where(is_pair, table.state.in_(_LINKED)).execute(self._database):
                 self._result.kept.append(f"unlinked: {name!r} and {other!r}")

@@ -43,9 +43,10 @@ class PersonHandler(ApiHandler):
     async def get(self, user: str) -> None:
         """Both lists omit this conversation, and those that the caller may not see.
 
-        `proven` means that both conversations have verified the same address. `unproven` means that
-        this is a chat whose visitor has not verified `unprovenAddress`, the address of a linked
-        e-mail conversation. See [the rules](../agents/customers.md#link-conversations).
+        `proven` means that both conversations have verified the same address, or that an import has
+        given both to one site user (`sameUser`). `unproven` means that this is a chat whose visitor
+        has not verified `unprovenAddress`, the address of a linked e-mail conversation.
+        See [the rules](../agents/customers.md#link-conversations).
 
         An address with threads appears once, with its latest one. `threads` has up to 20 further
         conversations of this address and the linked ones, open ones first. `/api/conversations`

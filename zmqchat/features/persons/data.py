@@ -7,6 +7,7 @@ from typing import Any
 
 from peewee import fn
 
+from zmqchat.features.persons.graph import PairState
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
@@ -17,6 +18,7 @@ from zmqchat.store.models.persons import PersonLinkTable
 from zmqchat.store.person import Person
 
 _SIDES = (PersonLinkTable.customer, PersonLinkTable.other)
+_IS_PROVEN = PersonLinkTable.state == PairState.PROVEN.value
 
 
 def _export(database: Database, name: str) -> Iterator[Record]:
@@ -30,12 +32,18 @@ def _export(database: Database, name: str) -> Iterator[Record]:
 
 
 def _rows(_: Database, person: Person) -> Iterator[RowChange]:
-    return (RowChange(PersonLinkTable, side == person.name) for side in _SIDES)
+    return (RowChange(PersonLinkTable, (side == person.name) & ~_IS_PROVEN) for side in _SIDES)
+
+
+def _erase_proven(database: Database, person: Person) -> int:
+    """Delete these last: the repeat of an interrupted erasure finds a history by its link."""
+    return sum(RowChange(PersonLinkTable, side == person.name).apply(database) for side in _SIDES)
 
 
 def _has_expired_side(cutoff_ms: int) -> Any:
+    """A proven link lasts as long as either side, since its user may not have written yet."""
     first, second = (_is_active(side, cutoff_ms) for side in _SIDES)
-    return ~first | ~second
+    return (~first & ~second) | (~_IS_PROVEN & (~first | ~second))
 
 
 def _is_active(side: Any, cutoff_ms: int) -> Any:
@@ -50,7 +58,7 @@ def _is_active(side: Any, cutoff_ms: int) -> Any:
 
 
 DATA = FeatureData(
-    personal_data=[PersonalData("link", _export, rows=_rows)],
+    personal_data=[PersonalData("link", _export, rows=_rows, erase=_erase_proven)],
     purge_rules=[PurgeRule("links", PersonLinkTable, _has_expired_side, is_in_summary=False)],
     datasets=[
         Dataset(

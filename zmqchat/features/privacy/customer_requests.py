@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused, StartError, StoreUnavailable
+from zmqchat.features.persons import graph
 from zmqchat.features.privacy import ownership, person_export, privacy
 from zmqchat.features.privacy.ownership import Ownership
 from zmqchat.store.db.dialects.base import Database
@@ -173,13 +174,16 @@ class CustomerRequests:
         data, desk = self._services.component(FeatureData), self._services.config.support.account
         with self._open(name) as transactions:
             database = transactions.database
+            has_history = bool(graph.find_proven(database, name))
             for other in reversed(proven):  # after an interruption, the rest is still proven
                 with contextlib.suppress(Refused):  # another request has erased it meanwhile
                     privacy.erase(transactions, data, other, desk=desk, by=admin)
             try:
                 is_erased = transactions.erased_names.is_erased(database, name)
                 if not is_erased or ownership.needs_erasure(database, name):
-                    privacy.erase(transactions, data, name, desk=desk, by=admin)
+                    privacy.erase(
+                        transactions, data, name, desk=desk, by=admin, may_be_empty=has_history
+                    )
             except Refused as refused:
                 if not address or refused.code is not ErrorCode.NOT_FOUND:
                     raise

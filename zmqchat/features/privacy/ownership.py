@@ -61,12 +61,27 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
     """The caller vouches that the accounts ``names`` and ``address``, if any, are one person's.
 
     Their own addresses, and those of the accounts found, are followed as far as they are proven.
+    So are the links between a site user and her imported histories.
     """
     included = {one for name in names for one in contacts.list_all(database, name)}
     found = Ownership([], [], [], [])
     candidates: set[str] = set()
     owned = [one for name in names for one in _list_owned(database, name)]
     queue = list(dict.fromkeys(filter(None, (address, *owned))))
+
+    def include(name: str) -> None:
+        if name not in included and is_customer(database, name):
+            found.proven.append(name)
+            included.update(contacts.list_all(database, name))
+            queue.extend(one for one in _list_owned(database, name) if one not in queue)
+            include_same_user(name)
+
+    def include_same_user(name: str) -> None:
+        for other in sorted(graph.find_proven(database, name)):
+            include(other)
+
+    for name in names:
+        include_same_user(name)
     for current in queue:  # it grows with each proven account
         mails = contacts.list_anchors(database, current)
         chats = _list_chats(database, current)
@@ -77,10 +92,7 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
         if mails or current == address:
             found.addresses.append(current)
         for name in (*mails, *owners):
-            if name not in included and is_customer(database, name):
-                found.proven.append(name)
-                included.update(contacts.list_all(database, name))
-                queue.extend(one for one in _list_owned(database, name) if one not in queue)
+            include(name)
     unproven = graph.find_members(database, *names, *found.proven)
     unproven.update(graph.to_member(database, name) for name in candidates)
     tagged = {
@@ -191,8 +203,10 @@ def find_name_problem(database: Database, name: str, sites: Collection[str] | No
 
 
 def needs_erasure(database: Database, name: str, address: str = "") -> bool:
-    """Whether a person has an account, a conversation or a scheduled e-mail."""
+    """Whether a person has an account, a conversation, a linked history or a scheduled e-mail."""
     if accounts.find(database, name) or conversations.last_seq(database, name):
+        return True
+    if graph.find_proven(database, name):
         return True
     if not address:
         return False

@@ -97,18 +97,20 @@ def erase(
     desk: str,
     by: str = OPERATOR,
     at_ms: int = 0,
+    may_be_empty: bool = False,
 ) -> dict[str, int]:
     """Erase a person; return the number of rows by kind.
 
     Raise `Refused` if no data is stored about the person, or if ``name`` equals ``desk``, the name
     of the shared account that agents send messages as. ``at_ms`` is the original time of an erasure
-    that a restore repeats.
+    that a restore repeats. ``may_be_empty`` is for a user whose only data may have been the link
+    to a history that has just been erased.
     """
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")
     database, person = transactions.database, identify(transactions, name)
     count = count_remaining if transactions.erased_names.is_erased(database, name) else _count_names
-    if not any(count(transactions, name).values()):
+    if not (may_be_empty or any(count(transactions, name).values())):
         raise _not_found_error(transactions, name)
     kinds = list(in_order(PERSONAL_DATA, data.personal_data).values())
     rows = Counter({kind.name: 0 for kind in kinds})

@@ -2,8 +2,10 @@
 
 import asyncio
 import functools
+import json
 import os
 import signal
+import time
 from pathlib import Path
 
 import pytest
@@ -12,14 +14,14 @@ from tornado.httpclient import AsyncHTTPClient
 from tests.features.importing.runs.inputs import TOKEN, silent_server, start_import, write_tutorial
 from tests.features.privacy.copies import places
 from tests.store.stores import TempSqlite
-from tests.support.accounts import data_of, error_of
+from tests.support.accounts import ask, bearer, data_of, error_of
 from tests.support.help_desks.chatwoot import MockChatwoot
 from tests.support.help_desks.intercom import MockIntercom
 from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import GENEROUS
 from tests.web.teams import call, request
-from tests.web.world import world
+from tests.web.world import vouched, world
 from zmqchat.cli.common import INTERRUPTED
 from zmqchat.features.importing.runs import launcher, state
 from zmqchat.features.importing.runs.uploads import PIECE_BYTES
@@ -96,6 +98,33 @@ async def test_a_service_is_imported_without_storing_its_token(tmp_path, monkeyp
     assert (added["customers"], added["files"], added["notes"]) == (2, 2, 2)
     assert len(db.run("SELECT id FROM message")) == added["messages"] == 5
     assert not places(db, service.token)
+
+
+@pytest.mark.long
+async def test_a_user_who_signs_in_reads_her_imported_history(tmp_path, monkeypatch):
+    access = functools.partial(launcher.SourceAccess, allow_internal=True)
+    monkeypatch.setattr(launcher, "SourceAccess", access)
+    with MockChatwoot() as service:
+        service.user_ids = {1: "41", 2: "42"}
+        service.fill(customers=2)
+        body = {"source": "chatwoot", "url": service.url, "token": service.token}
+        async with world(tmp_path, SETTINGS) as here:
+            for refused, cause in (
+                (body | {"site": "shpo"}, "no site 'shpo'; expected one of shop"),
+                ({"source": "archive", "site": "shop"}, "only for the source chatwoot or intercom"),
+            ):
+                answer = json.loads((await request(here, "root", API, refused)).body)
+                assert (answer["field"], cause in answer["msg"]) == ("site", True), answer
+            assert not service.requests
+            run = await run_through(here, **body, site="shop")
+            assert (run["request"]["site"], run["report"]["added"]["siteUsers"]) == ("shop", 2)
+            token = vouched(sub=42, exp=int(time.time()) + 120)
+            granted = data_of(await ask(f"{here.url}/api/identity", body=token))
+            here.everybody["user"] = bearer("shop:42", granted["token"])
+            history = await call(here, "user", "/chatMsg/getHistoryChat/shop:42")
+    assert [one["msg"] for one in history] == ["Where is order 2?", "It ships today."]
+    ((summary,),) = TempSqlite(tmp_path).run("SELECT summary FROM import_run")
+    assert "site" not in json.loads(summary)["request"]  # the last release would refuse it
 
 
 @pytest.mark.long

@@ -1,6 +1,7 @@
 """`zmqchat import`."""
 
 import asyncio
+import functools
 import json
 import signal
 
@@ -20,6 +21,13 @@ from tests.support.template_database import copy_template
 from tests.web.teams import call
 from tests.web.world import world
 from zmqchat.cli.common import ERROR, INTERRUPTED, USAGE
+from zmqchat.config import Auth, Config
+from zmqchat.config.cards import CardId
+from zmqchat.settings import editing
+from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.merging import SettingsSources
+from zmqchat.store.db import nodes
+from zmqchat.store.db.transactions import open_database
 
 TUTORIAL = ("tutorial", "sqlite:///old.db")
 
@@ -67,6 +75,27 @@ def test_a_service_with_a_token_file(folder, source, mock):
         assert " 2 customers\n" in run_import(folder, *args, "--allow-internal")
 
 
+@pytest.mark.long
+def test_a_site_must_exist_and_the_preview_counts_its_users(tmp_path):
+    with MockChatwoot() as service:
+        service.user_ids = {1: "41", 2: "42", 3: "42"}
+        service.fill(customers=3)
+        args = ("chatwoot", "--url", service.url, "--allow-internal", "--site")
+        run = functools.partial(run_import, tmp_path, *args, ZMQCHAT_IMPORT_TOKEN=service.token)
+        assert "there is no site 'shop'" in run("shop", code=USAGE)
+        assert not (tmp_path / "zmqchat.db").exists()
+        copy_template(tmp_path / "zmqchat.db")
+        config = Config(nodes=[], database=f"sqlite:///{tmp_path}/zmqchat.db", auth=Auth())
+        with open_database(config.database) as transactions:  # as on the settings page
+            cipher = SecretCipher(nodes.cluster_secret(transactions))
+            editor = editing.Editor(SettingsSources(config, {}, cipher))
+            editing.change(transactions, editor, CardId("site", "shop"), {"look.name": "Tents"}, {})
+        assert "expected one of shop" in run("shpo", code=USAGE)
+        output = run("shop", "--dry-run")
+    assert " 2 site users, with the history in their own chat\n" in output
+    assert " 1 site user, with the history in a linked conversation\n" in output
+
+
 def test_bad_input_is_one_line_that_names_the_file(folder):
     (folder / "old.zip").write_text("not an archive")
     (line,) = run_import(folder, "archive", "old.zip", code=ERROR).splitlines()
@@ -81,6 +110,8 @@ def test_bad_input_is_one_line_that_names_the_file(folder):
         (("tutorial", ""), "it is empty"),
         ((*TUTORIAL, "--table", "x" * 256), "table"),
         (("chatwoot", "--url", "invalid"), "ZMQCHAT_IMPORT_TOKEN"),
+        ((*TUTORIAL, "--site", "shop"), "site: expected only for the source chatwoot or intercom"),
+        (("intercom", "--site", ""), "--site: it is empty"),
     ],
 )
 def test_a_usage_error_creates_no_database(run, tmp_path, args, cause):

@@ -44,6 +44,8 @@ class Caution(enum.StrEnum):
     UNKNOWN_TEAM = "unknown_team"
     GUESSED_ADDRESS = "guessed_address"
     UNANSWERED = "unanswered"
+    INVALID_USER_ID = "invalid_user_id"
+    OTHER_USER = "other_user"
 
 
 DESCRIPTIONS: dict[str, str] = {
@@ -69,13 +71,21 @@ DESCRIPTIONS: dict[str, str] = {
     Caution.UNKNOWN_TEAM: "conversations of a team that does not exist here",
     Caution.GUESSED_ADDRESS: "addresses that are taken to be your own",
     Caution.UNANSWERED: "unanswered threads that are closed, since they are older than 14 days",
+    Caution.INVALID_USER_ID: "contacts that become visitors, since their user id is not valid here",
+    Caution.OTHER_USER: "contacts whose earlier history stays with another user, or stays unlinked",
 }
 
 
 class ImportCounts(msgspec.Struct, rename="camel"):
-    """The numbers of new records. ``customers`` counts all who get anything new."""
+    """The numbers of new records. ``customers`` counts all who get anything new.
+
+    With a site, ``siteUsers`` counts the contacts whose history goes into their user's own
+    conversation, and ``linked`` those whose history is a separate one that is linked to the user.
+    """
 
     customers: int = 0
+    site_users: int = 0
+    linked: int = 0
     topics: int = 0
     open: int = 0
     messages: int = 0

@@ -57,6 +57,7 @@ class History:
     # For a generated name: the kind of the customer's channel, and the site.
     channel_kind: str = ""
     site: str | None = None
+    user: str = ""  # the site user whose history this is; the name may be invalid
     marks: Sequence[str] = ()  # such as "conversation 7 at 1700000000"; see `Known`
     place: str = ""  # for the report, such as "contact 7"; never a name or an address
     # Writes the rows of other tables. It may run after later histories, and again after a rollback.

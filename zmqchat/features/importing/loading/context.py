@@ -33,6 +33,7 @@ class Context:
         self.report = report
         self.keys = Keys(transactions, source.identity)
         self.pending_names: set[str] = set()  # of the customers who are not stored yet
+        self.previewed_users: set[str] = set()  # the site users to whom a dry run gave a history
         self._on_progress = on_progress
         self._clock_offset_ms = transactions.now_ms() - time.monotonic() * 1000
         self._next_turn = 0.0

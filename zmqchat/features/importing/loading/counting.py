@@ -7,7 +7,8 @@ from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.numbering import Fate
 from zmqchat.features.importing.loading.plan import Plan
 from zmqchat.features.importing.loading.rows import Part
-from zmqchat.features.importing.loading.staging import RATINGS
+from zmqchat.features.importing.loading.staging import RATINGS, StagedHistory
+from zmqchat.features.importing.loading.targets import Target, find_customer
 from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 
@@ -23,6 +24,19 @@ def count_part(context: Context, plan: Plan, part: Part) -> None:
         _count_files(context, part, plan.staged.history.place)
     if part.is_last:
         _count_customer(context, plan, part)
+
+
+def count_left_out(context: Context, staged: StagedHistory, target: Target | None) -> None:
+    """Count a history of which nothing is stored. An erased customer has no ``target``."""
+    report, place = context.report, staged.history.place
+    report.done += 1
+    if target is None:
+        remaining = find_customer(context, staged.name) if staged.history.user else None
+        cause = ": an earlier import of this contact remains; erase it too" if remaining else ""
+        report.skip(Skip.ERASED, place + cause)
+    elif target.caution:
+        report.known_messages += staged.omitted_messages
+        report.warn(target.caution, place)
 
 
 def _cutoff_ms(context: Context, days: int | None) -> int:
@@ -56,8 +70,15 @@ def _count_customer(context: Context, plan: Plan, part: Part) -> None:
     report.known_messages += fates.count(Fate.KNOWN) + fates.count(Fate.KNOWN_AS_NOTE)
     report.skip(Skip.NEWER_MESSAGES, place, fates.count(Fate.TOO_OLD) + plan.skipped_notes)
     report.skip(Skip.INVALID, f"{place} (repeated id)", fates.count(Fate.REPEATED))
-    before, after = plan.target.case, part.after
-    if after is None or after == before:
+    report.known_messages += plan.staged.omitted_messages
+    target, before, after = plan.target, plan.target.case, part.after
+    if target.caution:
+        report.warn(target.caution, place)
+    is_changed = after is not None and after != before
+    if target.new_links or (target.user and is_changed):
+        report.added.site_users += target.name == target.user
+        report.added.linked += target.name != target.user
+    if after is None or not is_changed:
         return
     report.added.customers += 1
     report.added.topics += plan.builder.count_new_topics()

@@ -15,7 +15,7 @@ import peewee
 from zmqchat.config import Config
 from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.importing.format.errors import BadImport
-from zmqchat.features.importing.format.report import ImportReport, Skip
+from zmqchat.features.importing.format.report import ImportReport
 from zmqchat.features.importing.format.source import Catalog, History, Source
 from zmqchat.features.importing.loading import keys, staging, writing
 from zmqchat.features.importing.loading.agents import Agents
@@ -28,12 +28,18 @@ from zmqchat.features.importing.loading.catalog import (
 )
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.conversion import Lookups
-from zmqchat.features.importing.loading.counting import count_part
+from zmqchat.features.importing.loading.counting import count_left_out, count_part
 from zmqchat.features.importing.loading.plan import Plan
-from zmqchat.features.importing.loading.profiles import Profile, display_name, read_profile
+from zmqchat.features.importing.loading.profiles import (
+    Profile,
+    display_name,
+    for_site_user,
+    read_profile,
+)
 from zmqchat.features.importing.loading.rows import Conflict
+from zmqchat.features.importing.loading.site_users import find_target
 from zmqchat.features.importing.loading.staging import StagedHistory
-from zmqchat.features.importing.loading.targets import find_customer, find_target
+from zmqchat.features.importing.loading.targets import find_customer
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.sqlite import bulk_mode
 from zmqchat.store.db.transactions import Transactions
@@ -139,13 +145,14 @@ class _Loader:
         if claims & self._claims or (target and target.name in context.pending_names):
             self._flush()
             target = find_target(context, staged, profile)
-        if target is None:
-            context.report.skip(Skip.ERASED, staged.history.place)
-            context.report.done += 1
+        if target is None or target.is_left_alone:
+            count_left_out(context, staged, target)
             del self._unfinished[staged]
             return
         if target.is_renamed and not profile.display_name:
             profile = profile._replace(display_name=display_name(context, staged.name))
+        if target.name == target.user:
+            profile = for_site_user(profile)
         self._claims |= claims
         context.pending_names.add(target.name)
         for account in staged.history.agents:

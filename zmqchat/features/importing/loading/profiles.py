@@ -62,6 +62,13 @@ def read_profile(context: Context, staged: StagedHistory) -> Profile:
     )
 
 
+def for_site_user(profile: Profile) -> Profile:
+    """Let the address that her site provides outrank the imported one, which may be outdated."""
+    details = profile.details
+    said = replace(details.said, email=details.email or details.said.email)
+    return profile._replace(details=replace(details, email="", said=said))
+
+
 def display_name(context: Context, text: str | None) -> str:
     return clean_name(context.transactions.mask(text[: 10 * MAX_NAME_CHARS])) if text else ""
 

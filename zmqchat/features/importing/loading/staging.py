@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
+import bisect
 import enum
 from array import array
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
 
 from msgspec.structs import replace
 
 from zmqchat.features.importing.format.errors import BadImport
-from zmqchat.features.importing.format.records import Entry, Message, Topic, Wait, from_ms, to_ms
+from zmqchat.features.importing.format.records import (
+    Entry,
+    Message,
+    OutsideId,
+    Topic,
+    Wait,
+    from_ms,
+    to_ms,
+)
 from zmqchat.features.importing.format.report import Caution, Skip
 from zmqchat.features.importing.format.source import History
 from zmqchat.features.importing.format.spool import Spool
@@ -92,6 +101,7 @@ class StagedHistory:
         self.topics: list[Topic] = []
         self.has_files = False
         self.has_closings = False  # the entries include every closing, so none is derived
+        self.omitted_messages = 0
 
     def read(self) -> None:
         seq = 0
@@ -126,6 +136,30 @@ class StagedHistory:
     @property
     def size(self) -> int:
         return _RECORD_BYTES + self.messages.size + self.entries.size + self.waits.size
+
+    @property
+    def has_records(self) -> bool:
+        return bool(self.messages.size or self.entries.size)
+
+    def omit(self, is_omitted: Callable[[OutsideId], bool]) -> None:
+        """Remove messages and entries by their ids, and the topics that are left empty."""
+        messages, entries, seqs, times = self.messages, self.entries, self.seqs, self.times
+        self.messages, self.entries = Buffer(Message), Buffer(Entry)
+        self.seqs, self.times = array("q"), array("q")
+        for message, seq, time_ms in zip(messages, seqs, times, strict=True):
+            if not is_omitted(message.id):
+                self.messages.add(message, len(message.msg))
+                self.seqs.append(seq)
+                self.times.append(time_ms)
+        for entry in entries:
+            if not is_omitted(entry.id):
+                self.entries.add(entry, len(entry.msg))
+        messages.close()
+        entries.close()
+        self.omitted_messages += len(seqs) - len(self.seqs)
+        starts = [bisect.bisect_left(self.seqs, topic.first_seq) for topic in self.topics]
+        spans = zip(self.topics, starts, [*starts[1:], len(self.seqs)], strict=False)
+        self.topics = [topic for topic, start, end in spans if start < end]
 
     def close(self) -> None:
         for buffer in (self.messages, self.entries, self.waits):

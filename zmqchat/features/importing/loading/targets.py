@@ -7,6 +7,7 @@ import re
 from typing import Any, NamedTuple
 
 from zmqchat.features.importing.format.records import Message, to_ms
+from zmqchat.features.importing.format.report import Caution
 from zmqchat.features.importing.loading import keys
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.profiles import Profile
@@ -43,6 +44,10 @@ class Target(NamedTuple):
     case: CaseRow | None = None
     own_seq: int = 0  # up to this seq, the history is an export of this very conversation
     is_renamed: bool = False
+    user: str = ""  # the site user who is this customer, or is linked to it
+    new_links: tuple[str, ...] = ()  # the conversations that must be linked to a site user
+    caution: Caution | None = None
+    is_left_alone: bool = False  # nothing must be stored
 
     @property
     def is_untouched(self) -> bool:
@@ -68,15 +73,26 @@ def find_target(context: Context, staged: StagedHistory, profile: Profile) -> Ta
         return None
     origin_hash = _hash_origin(context, staged.name)
     if origin := find_origin(context.database, origin_hash):
-        target = Target(origin.name, origin_hash, origin)
-        is_erased = origin.is_erased or context.is_erased(origin.name)
-        return None if is_erased else _with_case(context, staged, target)
+        return _read_target(context, staged, origin_hash, origin)
     if context.source.keeps_names and context.is_erased(staged.name):
         return None
     target = _choose(context, staged, profile, origin_hash)
     if target.name != staged.name and context.is_erased(target.name):
         return None
     return None if not target.own_seq and _has_erased_address(context, staged, profile) else target
+
+
+def find_further(context: Context, staged: StagedHistory, number: int) -> Target | None:
+    """Like `find_target`, for a contact's further conversations, which are numbered from 1."""
+    origin_hash = context.keys.hex(f"further {number} {staged.name}")
+    if origin := find_origin(context.database, origin_hash):
+        return _read_target(context, staged, origin_hash, origin)
+    name = _generate_name(context, staged, f"further name {number} {staged.name}")
+    return None if context.is_erased(name) else Target(name, origin_hash, None)
+
+
+def has_origin(database: Database, name: str) -> bool:
+    return bool(_select_any_origin(database, name))
 
 
 def parse_message_id(message: Message) -> int:
@@ -89,29 +105,43 @@ def _hash_origin(context: Context, outside_name: str) -> str:
     return context.keys.hex(f"customer {outside_name}")
 
 
+def _read_target(
+    context: Context, staged: StagedHistory, origin_hash: str, origin: Origin
+) -> Target | None:
+    if origin.is_erased or context.is_erased(origin.name):
+        return None
+    return with_case(context, staged, Target(origin.name, origin_hash, origin))
+
+
 def _choose(context: Context, staged: StagedHistory, profile: Profile, origin_hash: str) -> Target:
-    history, address, keeps_names = staged.history, profile.address, context.source.keeps_names
+    address, keeps_names = profile.address, context.source.keeps_names
     if address and (found := addresses.find(context.database, *address.key)):
-        return _with_case(context, staged, Target(found.customer, origin_hash, None))
+        return with_case(context, staged, Target(found.customer, origin_hash, None))
     if keeps_names and name_problem(staged.name) is None and staged.name != context.desk:
-        target = _with_case(context, staged, Target(staged.name, origin_hash, None))
-        if not _is_stranger(context, staged, target):
+        target = with_case(context, staged, Target(staged.name, origin_hash, None))
+        if not is_stranger(context, staged, target.name):
             return target
-    kind = f"{history.channel_kind}-" if history.channel_kind else ""
-    name = VISITOR_PREFIX + kind + context.keys.hex(f"name {staged.name}")[:16]
-    if history.site and name_problem(f"{name}@{history.site}") is None:
-        name += f"@{history.site}"
+    name = _generate_name(context, staged, f"name {staged.name}")
     return Target(name, origin_hash, None, is_renamed=keeps_names)
 
 
-def _is_stranger(context: Context, staged: StagedHistory, target: Target) -> bool:
+def _generate_name(context: Context, staged: StagedHistory, seed: str) -> str:
+    history = staged.history
+    kind = f"{history.channel_kind}-" if history.channel_kind else ""
+    name = VISITOR_PREFIX + kind + context.keys.hex(seed)[:16]
+    if history.site and name_problem(f"{name}@{history.site}") is None:
+        name += f"@{history.site}"
+    return name
+
+
+def is_stranger(context: Context, staged: StagedHistory, name: str) -> bool:
     """Whether the name belongs to the team, or to a person who signs in and may be a namesake."""
     account = staged.history.account
     created_at = to_ms(account.create_time) if account and account.create_time else None
-    is_issued = get_customer_site(target.name) or target.name.startswith(VISITOR_PREFIX)
+    is_issued = get_customer_site(name) or name.startswith(VISITOR_PREFIX)
     # An operator has chosen any other name, and a used sign-in link leaves no trace.
     is_chosen = not is_issued and context.config.auth.mode != "open"
-    for role, password_version, link, created_here in _select_user(context.database, target.name):
+    for role, password_version, link, created_here in _select_user(context.database, name):
         may_be_other = (is_chosen or password_version or link) and created_at != created_here
         return role != Role.CUSTOMER or bool(may_be_other)
     return False
@@ -137,7 +167,7 @@ def _has_erased_address(context: Context, staged: StagedHistory, profile: Profil
     return False
 
 
-def _with_case(context: Context, staged: StagedHistory, target: Target) -> Target:
+def with_case(context: Context, staged: StagedHistory, target: Target) -> Target:
     for row_id, _, *columns in select_cases(context.database, [target.name]):
         case = CaseRow._make(columns)
         target = target._replace(conversation_id=row_id, case=case)
@@ -164,6 +194,12 @@ def _select_origin(origin_hash: str) -> Any:
     table = ImportOriginTable
     columns = (getattr(table, name) for name in Origin._fields)
     return table.select(*columns).where(table.origin_hash == origin_hash)
+
+
+@PreparedQuery
+def _select_any_origin(name: str) -> Any:
+    table = ImportOriginTable
+    return table.select(table.id).where(table.name == name).limit(1)
 
 
 @PreparedQuery

@@ -28,6 +28,7 @@ from zmqchat.features.importing.loading.rows import (
     insert,
 )
 from zmqchat.features.importing.loading.targets import select_cases
+from zmqchat.features.persons import links
 from zmqchat.protocol.channels import uses_messenger
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import models
@@ -64,7 +65,8 @@ class Write:
 
     @property
     def is_needed(self) -> bool:
-        part, is_first = self.part, self.plan.target.origin is None
+        part, target = self.part, self.plan.target
+        is_first = target.origin is None or target.new_links
         return bool(is_first or part.weight or part.keys or part.marks or part.before != part.after)
 
 
@@ -75,6 +77,9 @@ def store(transactions: Transactions, writes: Sequence[Write]) -> None:
         _check_not_erased(transactions, writes)
         _store_keys(database, writes, _store_origins(database, writes))
         _store_profiles(database, writes, now_ms)
+        for write in writes:
+            for name in write.plan.target.new_links:
+                links.link_proven(transactions, now_ms, name, write.plan.staged.history.user)
         writes = [write for write in writes if write.part.after]
         _store_cases(database, writes)
         _store_messages(database, writes)
@@ -109,6 +114,7 @@ def _check_not_erased(transactions: Transactions, writes: Sequence[Write]) -> No
     for write in writes:
         part = write.part
         names.update((write.customer, part.after.assignee if part.after else None))
+        names.update((write.plan.staged.history.user, *write.plan.target.new_links))
         names.update(message.row.author for message in part.messages)
         names.update(name for row, _ in part.entries for name in (row.author, row.given_to))
         names.update(row.agent for row in part.waits)

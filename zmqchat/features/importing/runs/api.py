@@ -77,6 +77,9 @@ class ImportHandler(_LauncherHandler):
 
         `archive`, `tutorial` and `mbox` need `uploads`. `chatwoot` and `intercom` need
         a `token`, which is never stored. During another run, the error is `setting_conflict`.
+
+        With `site`, a contact of `chatwoot` or `intercom` that has a user id becomes
+        [that site's user](../owners/import-services.md#signed-in-users).
         """
         request = self.parse_body(ImportRequest)
         if request.uploads:

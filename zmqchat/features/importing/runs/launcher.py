@@ -17,7 +17,12 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.features.importing.runs import state
 from zmqchat.features.importing.runs.job import ImportJob
 from zmqchat.features.importing.runs.uploads import UPLOAD_TTL_S, ImportUploads
-from zmqchat.features.importing.sources.request import ImportRequest, SourceAccess, check_request
+from zmqchat.features.importing.sources.request import (
+    ImportRequest,
+    SourceAccess,
+    check_request,
+    check_site,
+)
 from zmqchat.store.messages.spooled_bytes import get_temporary_folder
 from zmqchat.web.rest.services import Services
 from zmqchat.web.rest.streamed import HeldBytes
@@ -42,6 +47,7 @@ class ImportLauncher:
         services = self._services
         access = SourceAccess([self.uploads.complete_path(one) for one in request.uploads])
         check_request(request, access)
+        check_site(request, [site.name for site in services.config.auth.sites])
         run = await services.store.write(state.begin, request, actor)
         config = replace(services.config, mesh=replace(services.config.mesh, keys=[]))
         job = ImportJob(run, request, access, config, actor)

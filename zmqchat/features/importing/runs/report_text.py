@@ -42,6 +42,8 @@ def _describe_added(report: ImportReport) -> Iterator[str]:
     size = f", {added.file_bytes / 1e6:,.1f} MB" if added.file_bytes >= 100_000 else ""
     rows = (
         (added.customers, "customer", "customers", ""),
+        (added.site_users, "site user", "site users", ", with the history in their own chat"),
+        (added.linked, "site user", "site users", ", with the history in a linked conversation"),
         (added.topics, "conversation", "conversations", f", {added.open:,} open"),
         (added.messages, "message", "messages", period),
         (added.files, "file", "files", size),

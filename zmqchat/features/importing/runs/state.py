@@ -70,7 +70,7 @@ def read(database: Database, now_ms: int) -> ImportRun | None:
     state = RunState(row.state)
     if state in ACTIVE and (now_ms > row.renewed_at + RUN_LEASE_MS or _has_exited(row.process)):
         state = RunState.INTERRUPTED
-    run = msgspec.json.decode(row.summary, type=ImportRun)
+    run = _decode(row.summary)
     return replace(run, state=state, updated_at=row.renewed_at, error=row.details)
 
 
@@ -153,8 +153,21 @@ def _progress_columns(run: ImportRun, now_ms: int) -> dict[str, object]:
     return {
         "renewed_at": now_ms,
         "process": f"{os.getpid()} {_pid_namespace()}",
-        "summary": msgspec.json.encode(replace(run, error=None)).decode(),
+        "summary": _encode(replace(run, error=None)),
     }
+
+
+def _encode(run: ImportRun) -> str:
+    """Store the site beside the request, in which readers refuse fields that they don't know."""
+    summary = msgspec.to_builtins(run)
+    summary["site"] = summary["request"].pop("site")
+    return msgspec.json.encode(summary).decode()
+
+
+def _decode(text: str) -> ImportRun:
+    summary = msgspec.json.decode(text)
+    summary["request"].setdefault("site", summary.get("site", ""))
+    return msgspec.convert(summary, ImportRun)
 
 
 def _pid_namespace() -> str:

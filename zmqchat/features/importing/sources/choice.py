@@ -44,6 +44,7 @@ def make_source(
                 request.url,
                 request.token,
                 account=request.account,
+                site=request.site,
                 allow_internal=access.allow_internal,
                 proxy=config.outgoing_proxy,
             )
@@ -53,6 +54,7 @@ def make_source(
             return IntercomSource(
                 request.token,
                 region=request.region,
+                site=request.site,
                 url=access.url or None,
                 allow_internal=access.allow_internal,
                 proxy=config.outgoing_proxy,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from typing import Annotated, Literal
 
 import msgspec
@@ -31,6 +32,7 @@ class ImportRequest(msgspec.Struct, frozen=True, rename="camel", forbid_unknown_
     table: _Name = "chat_msg"
     time_zone: _Name = "UTC"
     addresses: Annotated[list[_Name], Meta(max_length=MAX_ADDRESSES)] = []
+    site: _Name = ""
 
     def without_secrets(self) -> ImportRequest:
         url = re.split("[?#]", self.url)[0]
@@ -53,7 +55,18 @@ _SOURCES_BY_OPTION = {
     "table": ("tutorial",),
     "time_zone": ("tutorial",),
     "addresses": ("mbox",),
+    "site": ("chatwoot", "intercom"),
 }
+
+
+def check_site(request: ImportRequest, sites: Collection[str]) -> None:
+    """Raise `Refused` unless the request names no site, or one of ``sites``."""
+    if request.site and request.site not in sites:
+        known = (
+            f"one of {', '.join(sites)}" if sites else "a site; add one under Settings > Channels"
+        )
+        problem = f"there is no site {request.site!r}; expected {known}"
+        raise InvalidField("site", problem)
 
 
 def check_request(request: ImportRequest, access: SourceAccess) -> None:

@@ -78,8 +78,8 @@ export function getChannelHint({ clientId, sender, conversation }) {
  * @param {import("../persons/person.js").Related} linked
  * @param {Channel | null} open the open conversation's channel
  */
-export function isUnproven({ channel, verified, address }, open) {
-  return channel === "" && !(verified && address.toLowerCase() === (open?.to ?? address).toLowerCase());
+export function isUnproven({ channel, verified, address, sameUser }, open) {
+  return channel === "" && !sameUser && !(verified && address.toLowerCase() === (open?.to ?? address).toLowerCase());
 }
 
 /** @param {(string | false | null | undefined)[]} parts */

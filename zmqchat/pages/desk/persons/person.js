@@ -7,7 +7,8 @@
  * @property {string} channel "" for the chat
  * @property {string} address "" if there is none
  * @property {boolean} verified
- * @property {boolean} proven both conversations have verified this address
+ * @property {boolean} proven both conversations have verified this address, or `sameUser`
+ * @property {boolean} [sameUser] an import has given both to one site user
  * @property {number} lastSeq when it was loaded
  * @property {string} updateTime
  * @property {string} [subject] "" unless it is one e-mail thread

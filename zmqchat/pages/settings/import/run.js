@@ -12,6 +12,7 @@
  * @property {string} [table]
  * @property {string} [timeZone]
  * @property {string[]} [addresses]
+ * @property {string} [site]
  *
  * @typedef {Record<string, {count: number, examples: string[]}>} Findings by reason
  *

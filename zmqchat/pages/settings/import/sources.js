@@ -18,16 +18,18 @@
 import { input, menuControl, NO_AUTOCORRECT, textControl } from "../../shell/forms/controls.js";
 import { codeBlock, hint } from "../../shell/forms/parts.js";
 import { currentLocale, formatList, t } from "../../ui/i18n.js";
+import { getCards } from "../cards.js";
 import { timeZoneControl } from "../hours/time-zone.js";
 import { BROWSER_ZONE } from "../hours/week.js";
+import { siteName } from "../website/sites.js";
 
 const MYSQL_COMMAND = ["zmqchat", "import", "tutorial", "mysql://USER@HOST/atp", "--time-zone", BROWSER_ZONE];
 
 /** @returns {Record<string, Source>} */
 export function makeSources() {
   return {
-    chatwoot: makeService("Chatwoot", t("import.chatwoot_hint"), makeChatwootField()),
-    intercom: makeService("Intercom", t("import.intercom_hint"), makeRegionField()),
+    chatwoot: makeService("Chatwoot", t("import.chatwoot_hint"), makeChatwootField(), "identifier"),
+    intercom: makeService("Intercom", t("import.intercom_hint"), makeRegionField(), "external_id"),
     mbox: {
       name: t("import.mbox"),
       note: t("import.mbox_files"),
@@ -53,16 +55,28 @@ export function makeSources() {
  * @param {string} name
  * @param {string} guide
  * @param {SourceField} place
+ * @param {string} idField the service's name for a contact's user id
  * @returns {Source}
  */
-function makeService(name, guide, place) {
+function makeService(name, guide, place, idField) {
   const control = textControl({ ...NO_AUTOCORRECT, type: "password", autocomplete: "new-password" });
   return {
     name,
     note: t("import.with_token"),
     guide: [hint(`${guide} ${t("import.untried", { name })}`)],
-    fields: [place, { name: "token", label: t("whatsapp.access_token"), help: t("import.token_hint"), control }],
+    fields: [place, ...listSiteFields(idField), { name: "token", label: t("whatsapp.access_token"), help: t("import.token_hint"), control }],
   };
+}
+
+/**
+ * @param {string} idField
+ * @returns {SourceField[]} none unless a site exists
+ */
+function listSiteFields(idField) {
+  const names = new Map(getCards("site").map((site) => [site.item, siteName(site)]));
+  if (names.size === 0) return [];
+  const control = menuControl(["", ...names.keys()], (id) => (id ? (names.get(id) ?? id) : t("import.no_site")));
+  return [{ name: "site", label: t("import.site"), help: t("import.site_hint", { field: idField }), control, isOptional: true }];
 }
 
 /** @returns {SourceField} */

@@ -15,6 +15,8 @@ import { addsAnything, isActive } from "./run.js";
 /** @type {Record<string, Key>} */
 const COUNTS = {
   customers: "search.customers",
+  siteUsers: "import.site_users",
+  linked: "import.linked",
   topics: "data.conversations",
   open: "import.open",
   messages: "search.messages",

@@ -11,14 +11,23 @@ from zmqchat.features.importing.format.records import to_ms
 from zmqchat.features.importing.format.report import ImportReport, Skip
 from zmqchat.features.importing.sources.archive import datasets
 from zmqchat.features.importing.sources.archive.index import RecordIndex
-from zmqchat.features.persons import graph
+from zmqchat.features.persons import graph, links
 from zmqchat.features.replies import queries, rules
 from zmqchat.features.replies.article_text import picture_keys
 from zmqchat.protocol.customer_record import check_field_changes, check_note
+from zmqchat.protocol.names import is_site_user, name_problem
 from zmqchat.store.accounts import accounts, pictures
+from zmqchat.store.db.erased_names import find_erasure_time
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.web.api.pictures import read_picture
+
+
+def find_proof(link: datasets.Link) -> tuple[str, str] | None:
+    """Return the history and the site user of a proven link."""
+    history, user = sorted((link.conversation, link.other), key=is_site_user)
+    is_valid = is_site_user(user) and not is_site_user(history) and name_problem(user) is None
+    return (history, user) if link.state is graph.PairState.PROVEN and is_valid else None
 
 
 def store_link(
@@ -28,6 +37,9 @@ def store_link(
     report: ImportReport,
 ) -> None:
     """Add a link, unless an agent has decided otherwise here."""
+    if link.state is graph.PairState.PROVEN:
+        _store_proven_link(transactions, link, find_customer, report)
+        return
     database = transactions.database
     one, other = find_customer(link.conversation), find_customer(link.other)
     if one is None or other is None or one == other:
@@ -43,6 +55,26 @@ def store_link(
                 report.skip(Skip.LIMIT, datasets.LINKS.path)
                 return
         graph.put(database, min(to_ms(link.time), now_ms), (one, other), link.state, by_agent=False)
+
+
+def _store_proven_link(
+    transactions: Transactions,
+    link: datasets.Link,
+    find_customer: Callable[[str], str | None],
+    report: ImportReport,
+) -> None:
+    """The user may have no conversation yet, and so be missing from the archive."""
+    if (proof := find_proof(link)) is None:
+        report.skip(Skip.INVALID, f"{datasets.LINKS.path}: a proven link needs one site user")
+        return
+    database, history, user = transactions.database, find_customer(proof[0]), proof[1]
+    if history is None or is_site_user(history) or find_customer(user) not in (None, user):
+        return
+    with transactions.serialized() as now_ms:
+        hashes = map(transactions.erased_names.hash_name, (history, user))
+        is_erased = any(find_erasure_time(database, name_hash) for name_hash in hashes)
+        if not (is_erased or graph.find_proven(database, history)):
+            links.link_proven(transactions, min(to_ms(link.time), now_ms), history, user)
 
 
 def store_customer_record(

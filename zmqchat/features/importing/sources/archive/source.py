@@ -56,12 +56,15 @@ class ArchiveSource(Source):
 
     def histories(self, known: Known) -> Iterator[History]:  # noqa: ARG002 - reading is cheap
         index, messages = self._archive.index, datasets.MESSAGES
+        users = dict(filter(None, map(shared_records.find_proof, index.read_all(datasets.LINKS))))
         for name in histories.list_customers(index):
             if histories.was_deleted(self._archive, name):
                 place = index.locate(messages, name)
                 self._report.skip(Skip.EMPTY, place, index.count(messages, name))
             else:
-                yield histories.read(self._archive, name)
+                history = histories.read(self._archive, name)
+                history.user = users.get(name, "")
+                yield history
 
     def has_file(self, file: records.File) -> bool:
         return self._archive.find_file(file) is not None

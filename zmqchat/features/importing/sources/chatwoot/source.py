@@ -41,13 +41,14 @@ class ChatwootSource(RemoteSource[wire.ChatwootConversation]):
         token: str,
         *,
         account: int | None = None,
+        site: str = "",
         allow_internal: bool = False,
         proxy: OutgoingProxy = NO_PROXY,
     ) -> None:
         # Chatwoot accepts this spelling too; nginx drops the documented one with underscores.
         headers = {"Api-Access-Token": parse_token(token)}
         client = RemoteClient(SERVICE, url, headers, allow_internal=allow_internal, proxy=proxy)
-        super().__init__(client, wire.ChatwootConversation)
+        super().__init__(client, wire.ChatwootConversation, site)
         in_url = re.search(r"/accounts/([0-9]{1,18})\b", url)
         self._account = int(in_url[1]) if account is None and in_url else account
 
@@ -105,7 +106,7 @@ class ChatwootSource(RemoteSource[wire.ChatwootConversation]):
         for key in _PROFILE_KEYS:
             fields.setdefault(key, wire.dig(contact.additional_attributes, str, key) or None)
         details = conversion.to_details(account, contact.phone_number, fields, self.report)
-        return RemoteContact(account, details)
+        return RemoteContact(account, details, contact.identifier)
 
     @contextmanager
     def open_thread(

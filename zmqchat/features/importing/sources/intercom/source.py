@@ -51,6 +51,7 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
         *,
         region: str = "us",
         url: str | None = None,
+        site: str = "",
         allow_internal: bool = False,
         proxy: OutgoingProxy = NO_PROXY,
     ) -> None:
@@ -59,7 +60,7 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
         headers = {"Authorization": f"Bearer {parse_token(token)}", "Intercom-Version": VERSION}
         url = url or REGIONS[region]
         client = RemoteClient(SERVICE, url, headers, allow_internal=allow_internal, proxy=proxy)
-        super().__init__(client, wire.IntercomSummary)
+        super().__init__(client, wire.IntercomSummary, site)
 
     def sign_in(self) -> str:
         try:
@@ -86,8 +87,9 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
         return catalog
 
     def read_contact(self, customer: str, listed: wire.IntercomSummary) -> RemoteContact:
+        contact: wire.IntercomPerson
         try:
-            contact = self.client.get(f"/contacts/{listed.contact_id}", wire.IntercomPerson)
+            contact = self.client.get(f"/contacts/{listed.contact_id}", wire.IntercomContact)
         except RemoteError as error:
             if not (error.is_missing or error.is_broken):
                 raise
@@ -100,7 +102,9 @@ class IntercomSource(RemoteSource[wire.IntercomSummary]):
         fields = dict(contact.custom_attributes or {})
         fields.setdefault("external_id", contact.external_id or None)
         details = conversion.to_details(account, contact.phone, fields, self.report)
-        return RemoteContact(account, details)
+        # Intercom itself generates the external id of a lead.
+        is_user = isinstance(contact, wire.IntercomContact) and contact.role == "user"
+        return RemoteContact(account, details, contact.external_id if is_user else None)
 
     @contextmanager
     def open_thread(

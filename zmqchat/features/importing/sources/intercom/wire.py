@@ -53,6 +53,12 @@ class IntercomPerson(Struct):
         return self.type == "bot" or (self.type not in CONTACT_TYPES and bool(is_operator))
 
 
+class IntercomContact(IntercomPerson):
+    """A ``user``, who has signed in, or a ``lead``."""
+
+    role: str | None = None
+
+
 class IntercomAdmins(Struct):
     """All teammates."""
 

@@ -18,6 +18,7 @@ from zmqchat.features.importing.format.spool import Spool
 from zmqchat.features.importing.sources.remote.client import RemoteClient, RemoteError, parse_origin
 from zmqchat.features.importing.sources.remote.conversion import AgentRoster
 from zmqchat.features.importing.sources.threads import OutsideThread, join_threads
+from zmqchat.protocol.names import to_site_user
 
 MAX_CONVERSATIONS = 5_000_000
 MAX_STALE_PAGES = 10  # consecutive pages without a new conversation
@@ -45,12 +46,17 @@ class RemoteContact(NamedTuple):
 
     account: records.Account
     details: dict[str, Any]
+    user_id: object  # in the shop's own system, if the contact has one
 
 
 class RemoteSource[L: Listed](Source):
-    """Fetches nothing of a customer whose conversations are unchanged since an earlier run."""
+    """Fetches nothing of a customer whose conversations are unchanged since an earlier run.
 
-    def __init__(self, client: RemoteClient, listed_type: type[L]) -> None:
+    With a ``site``, the contacts' user ids are those of that site's users.
+    """
+
+    def __init__(self, client: RemoteClient, listed_type: type[L], site: str) -> None:
+        self._site = site
         self.client = client
         self.roster = AgentRoster(client.service)
         self.report = ImportReport()
@@ -97,11 +103,15 @@ class RemoteSource[L: Listed](Source):
 
     def histories(self, known: Known) -> Iterator[History]:
         for customer in self._listed.groups():
-            if all(known(_mark(listed)) for listed in self._listed.read(customer)):
-                self.report.done += 1
-                self.client.transport.on_tick()
+            if self._is_known(customer, known, self._site):
+                self._pass_over()
                 continue
-            account, details = self.read_contact(customer, next(self._listed.read(customer)))
+            first = next(self._listed.read(customer))
+            account, details, user_id = self.read_contact(customer, first)
+            user = self._name_user(user_id)
+            if self._site and not user and self._is_known(customer, known, ""):
+                self._pass_over()  # the next run asks again, since the contact may get an id
+                continue
             marks: list[str] = []
             with join_threads(customer, self._read_threads(account, marks)) as history:
                 history.account, history.details = account, details
@@ -109,6 +119,12 @@ class RemoteSource[L: Listed](Source):
                 # These never change, so they reveal an erased contact that was merged since.
                 lasting = [f"conversation {listed.id}" for listed in self._listed.read(customer)]
                 history.marks, history.place = marks + lasting, customer
+                if user:
+                    history.user, history.site = user, self._site
+                    history.marks = [
+                        *history.marks,
+                        *(_with_site(one, self._site) for one in marks),
+                    ]
                 if marks:
                     yield history
 
@@ -128,6 +144,18 @@ class RemoteSource[L: Listed](Source):
                 raise
             self.sign_in()  # raises if the token or the whole service has failed
             self.report.skip(Skip.INVALID, f"{error.record}: {error.cause}")
+
+    def _is_known(self, customer: str, known: Known, site: str) -> bool:
+        return all(known(_with_site(_mark(one), site)) for one in self._listed.read(customer))
+
+    def _pass_over(self) -> None:
+        self.report.done += 1
+        self.client.transport.on_tick()
+
+    def _name_user(self, user_id: object) -> str:
+        """Accept what a site's token accepts as ``sub``: a text or a whole number."""
+        is_id = isinstance(user_id, str | int) and not isinstance(user_id, bool) and user_id != ""
+        return to_site_user(self._site, str(user_id)) if self._site and is_id else ""
 
     def _add(self, conversation: dict[str, Any], seen: Spool[bool]) -> bool:
         """Return whether it is new: a list that changes can show a conversation twice."""
@@ -152,6 +180,10 @@ class RemoteSource[L: Listed](Source):
             with self.optional(), self.open_thread(customer, listed) as thread:
                 marks.append(_mark(listed))
                 yield thread
+
+
+def _with_site(mark: str, site: str) -> str:
+    return f"{mark} for {site}" if site else mark
 
 
 def _mark(listed: Listed) -> str:
