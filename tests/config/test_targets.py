@@ -78,18 +78,18 @@ def test_deadlines_equal_a_naive_count(zone, day):
             for_chat = chat_s if is_open(hours, since) else email_s
             for name, target_s in ((CHAT, for_chat), (WHATSAPP, messenger_s), (MAIL, email_s)):
                 expected = count_until(hours, since, target_s * 1000)
-                assert rules.deadline(name, since) == expected, (hours, name, since)
+                assert rules.deadline(name, since, team=None) == expected, (hours, name, since)
 
 
 def test_a_site_has_its_own_hours():
     rules = make_rules(OFFICE, sites=[Site(name="late", hours=Hours("UTC", sat="18:00-22:00"))])
-    assert rules.deadline("late:7", ms("10-24T19:00")) == ms("10-24T19:02")
-    assert rules.deadline("other:7", ms("10-24T19:00")) == ms("10-26T17:00")
+    assert rules.deadline("late:7", ms("10-24T19:00"), team=None) == ms("10-24T19:02")
+    assert rules.deadline("other:7", ms("10-24T19:00"), team=None) == ms("10-26T17:00")
 
 
 def test_shops_that_are_always_or_never_open():
-    assert make_rules(Hours()).deadline(CHAT, DAY) == DAY + 120_000
-    assert make_rules(Hours(weekdays="closed")).deadline(CHAT, DAY) == DAY + HORIZON_MS
+    assert make_rules(Hours()).deadline(CHAT, DAY, team=None) == DAY + 120_000
+    assert make_rules(Hours(weekdays="closed")).deadline(CHAT, DAY, team=None) == DAY + HORIZON_MS
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,9 @@ def test_shops_that_are_always_or_never_open():
     ],
 )
 def test_a_window_shortens_only_a_wait_that_it_ends_in(window_end, deadline):
-    assert make_rules(OFFICE).deadline(WHATSAPP, ms("10-24T10:00"), ms(window_end)) == ms(deadline)
+    assert make_rules(OFFICE).deadline(
+        WHATSAPP, ms("10-24T10:00"), ms(window_end), team=None
+    ) == ms(deadline)
 
 
 @pytest.mark.parametrize(

@@ -128,6 +128,22 @@ async def test_commas_between_numbers_are_refused_only_on_request(tmp_path):
         assert problems == {"senders": "invalid"}
 
 
+async def test_field_rules_and_targets_are_checked(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        rules = ["Plan=Enterprise", " Plan = Enterprise ", "", "Firm = A, B = C", "套餐＝企业"]
+        card = await admin.change("team/sales", {"fields": rules, "targets.email_s": "900"})
+        assert card["values"]["fields"] == ["Plan = Enterprise", "Firm = A, B = C", "套餐 = 企业"]
+        assert card["values"]["targets.email_s"] == 900
+        for rule in "Plan", "Plan =", "= Pro", "Plan == Pro", "n" * 41 + "=a", "a=" + "v" * 201, 7:
+            problems = await admin.problems("team/sales", changes={"fields": [rule]})
+            assert problems == {"fields": "invalid"}, rule
+        for seconds in 0, 9, 30 * 86_400 + 1, 1.5, "soon":
+            problems = await admin.problems("team/sales", changes={"targets.chat_s": seconds})
+            assert problems == {"targets.chat_s": "invalid"}, seconds
+        card = await admin.change("team/sales", {"targets.email_s": None})
+        assert card["values"]["targets.email_s"] is None
+
+
 async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
     async with shop(tmp_path) as (admin, _, _):
         data_of(await admin.post("team/sales/delete"))

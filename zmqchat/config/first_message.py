@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from zmqchat.config.field_rules import Fields
 from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.protocol.search_text import fold_letters
 
@@ -24,6 +25,7 @@ class FirstMessage(NamedTuple):
     text: str
     subject: str = ""
     sender: str = ""  # a lower-case e-mail address; "" if it failed the sender check
+    fields: Fields | None = None  # of an e-mail's sender, if that is proven
 
 
 class MessageRules:

@@ -23,7 +23,13 @@ from zmqchat.config.opening_hours import (
     parse_shifts,
 )
 from zmqchat.i18n.language_files import normalize_tag
-from zmqchat.protocol.customer_profile import ascii_domain, clean_email, is_email
+from zmqchat.protocol.customer_profile import (
+    MAX_FIELD_CHARS,
+    MAX_FIELD_NAME_CHARS,
+    ascii_domain,
+    clean_email,
+    is_email,
+)
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem, one_line
 from zmqchat.protocol.search_text import fold_letters
@@ -167,6 +173,26 @@ def _normalize_title(text: str) -> str:
     title, cleaned = text.strip(), one_line(text)
     is_harmless = len(title.splitlines()) == 1 and cleaned.split() == title.split()
     return title if is_harmless or not cleaned else cleaned
+
+
+def split_field_rule(text: str) -> tuple[str, str]:
+    """Return the name and the value.
+
+    >>> split_field_rule("Plan=Pro"), split_field_rule("Key = a=b"), split_field_rule("Plan")
+    (('Plan', 'Pro'), ('Key', 'a=b'), ('Plan', ''))
+    """
+    name, _, value = one_line(text).partition("=" if "=" in text else "\N{FULLWIDTH EQUALS SIGN}")
+    return name.strip(), value.strip()
+
+
+def _is_field_rule(text: str) -> bool:
+    name, value = split_field_rule(text)
+    fits = 0 < len(name) <= MAX_FIELD_NAME_CHARS and 0 < len(value) <= MAX_FIELD_CHARS
+    return fits and not value.startswith("=")  # "Plan == Pro" would never match
+
+
+def _normalize_field_rule(text: str) -> str:
+    return " = ".join(split_field_rule(text)) if _is_field_rule(text) else text
 
 
 def _is_sender(text: str) -> bool:
@@ -326,6 +352,12 @@ WORD = ValueFormat(
     f"a word or phrase of at most {MAX_WORD_CHARS} characters",
     lambda text: len(text) <= MAX_WORD_CHARS and any(map(str.isalnum, fold_letters(text))),
     normalize=one_line,
+)
+FIELD_RULE = ValueFormat(
+    f"a field's name of at most {MAX_FIELD_NAME_CHARS} characters, = and a value of at most"
+    f" {MAX_FIELD_CHARS}, such as Plan = Enterprise",
+    _is_field_rule,
+    normalize=_normalize_field_rule,
 )
 FILE = ValueFormat("a file path", lambda text: text.strip() != "" and "\0" not in text)
 FILE_TYPE = ValueFormat(f"one of {', '.join(FILE_TYPES)}", lambda text: text in FILE_TYPES)

@@ -11,6 +11,7 @@ import functools
 
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.schema import Config
+from zmqchat.config.sections.desk import AnswerTargets, TeamTargets
 from zmqchat.config.site_hours import get_hours_site, site_hours
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
@@ -26,37 +27,62 @@ class TargetKind(enum.StrEnum):
     EMAIL = "email"  # includes chats whose wait began outside the opening hours
 
 
+def list_team_targets(config: Config) -> dict[str, TeamTargets]:
+    """Return the targets of the teams that have any."""
+    return {team.id: team.targets for team in config.teams if team.targets != TeamTargets()}
+
+
+def _to_ms(targets: AnswerTargets | TeamTargets) -> dict[TargetKind, int]:
+    seconds = {
+        TargetKind.CHAT: targets.chat_s,
+        TargetKind.MESSENGER: targets.messenger_s,
+        TargetKind.EMAIL: targets.email_s,
+    }
+    return {kind: value * 1000 for kind, value in seconds.items() if value is not None}
+
+
 class DeadlineRules:
-    """The deadlines under one configuration. All times are in milliseconds since 1970."""
+    """The deadlines under one configuration. All times are in milliseconds since 1970.
+
+    ``team`` is the conversation's team. Its own targets replace the general ones.
+    """
 
     def __init__(self, config: Config) -> None:
-        targets = config.desk.targets
+        targets, team_targets = config.desk.targets, list_team_targets(config)
         self.open_times = SiteOpenTimes(functools.partial(site_hours, config))
         self.get_site = functools.partial(get_hours_site, config)
-        self._targets_ms = {
-            TargetKind.CHAT: targets.chat_s * 1000,
-            TargetKind.MESSENGER: targets.messenger_s * 1000,
-            TargetKind.EMAIL: targets.email_s * 1000,
+        self._targets_ms = _to_ms(targets)
+        self._team_targets_ms: dict[str | None, dict[TargetKind, int]] = {
+            team: self._targets_ms | _to_ms(own) for team, own in team_targets.items()
         }
         # Everything that the deadlines depend on; `past_rules` must store all of it.
         site_schedules = sorted((site.name, site.hours) for site in config.auth.sites)
-        self.inputs = (targets, config.support.hours, site_schedules)
+        self.inputs = (targets, team_targets, config.support.hours, site_schedules)
 
     def kind(self, customer: str, since_ms: int) -> TargetKind:
         return self._kind(get_customer_channel(customer), self.get_site(customer), since_ms)
 
-    def deadline(self, customer: str, since_ms: int, window_ends_at: int | None = None) -> int:
+    def deadline(
+        self, customer: str, since_ms: int, window_ends_at: int | None = None, *, team: str | None
+    ) -> int:
         """Return when the answer is due. A reply window that ended before the wait is ignored."""
-        due = self.target_time(get_customer_channel(customer), self.get_site(customer), since_ms)
+        channel, site = get_customer_channel(customer), self.get_site(customer)
+        due = self.target_time(channel, site, since_ms, team)
         return window_ends_at if window_ends_at and since_ms < window_ends_at < due else due
 
-    def target_time(self, channel: str, site: str, since_ms: int) -> int:
+    def target_time(self, channel: str, site: str, since_ms: int, team: str | None) -> int:
         """Return the deadline without regard to a reply window."""
-        return self.time_for(self._kind(channel, site, since_ms), site, since_ms)
+        return self.time_for(self._kind(channel, site, since_ms), site, since_ms, team)
 
-    def time_for(self, kind: TargetKind, site: str, since_ms: int) -> int:
+    def time_for(self, kind: TargetKind, site: str, since_ms: int, team: str | None) -> int:
         """Return when a target is used up. A later start never has an earlier result."""
-        return self.open_times[site].add(since_ms, self._targets_ms[kind])
+        targets_ms = self._team_targets_ms.get(team, self._targets_ms)
+        return self.open_times[site].add(since_ms, targets_ms[kind])
+
+    def list_faster_teams(self, kind: TargetKind) -> list[str]:
+        """List the teams whose own target is shorter than the general one."""
+        general, teams = self._targets_ms[kind], self._team_targets_ms.items()
+        return [team for team, own in teams if team and own[kind] < general]
 
     def closing_at(self, customer: str, window_ends_at: int) -> int:
         """Return from when a reply window counts as closing.

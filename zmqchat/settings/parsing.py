@@ -62,7 +62,7 @@ class SettingProblem(msgspec.Struct, frozen=True):
     path: str
     reason: str
     message: str
-    entry: str | msgspec.UnsetType = msgspec.UNSET  # the first invalid word or sender
+    entry: str | msgspec.UnsetType = msgspec.UNSET  # the first invalid word, sender or field rule
 
 
 class InvalidSetting(Refused):
@@ -154,7 +154,7 @@ def check_value(card_id: CardId, path: str, value: object) -> SettingProblem | N
 def _name_entry(items: list[Any], key: KeySpec) -> str | msgspec.UnsetType:
     """Return the first invalid entry of a pasted list, which the form cannot find by itself."""
     spec = key.item_spec
-    if spec is None or spec.value_format not in _SPLITTERS:
+    if spec is None or spec.value_format not in (*_SPLITTERS, formats.FIELD_RULE):
         return msgspec.UNSET
     return next((format_value(item) for item in items if not is_valid(item, spec)), msgspec.UNSET)
 

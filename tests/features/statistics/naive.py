@@ -22,6 +22,7 @@ class Rules:
     opens: int = 9
     closes: int = 17
     days_off: tuple[str, ...] = ()
+    by_team: dict[str, dict[str, int | None]] = dataclasses.field(default_factory=dict)
 
     def open_spans(self, start: int):
         for days in itertools.count():
@@ -37,8 +38,9 @@ class Rules:
         spans = itertools.takewhile(lambda span: span.start < end, self.open_spans(start))
         return sum(min(end, span.stop) - span.start for span in spans)
 
-    def deadline(self, start: int) -> int:
-        left = self.chat_s if self.open_between(start, start + 1) else self.email_s
+    def deadline(self, start: int, team: str) -> int:
+        key = "chat_s" if self.open_between(start, start + 1) else "email_s"
+        left = self.by_team.get(team, {}).get(key) or getattr(self, key)
         spans = self.open_spans(start)
         while left > len(span := next(spans)):
             left -= len(span)
@@ -71,6 +73,7 @@ class Fact:
     at: int  # decides the day
     who: str
     rules: Rules  # those in force at that time
+    team: str  # the chat's at that time
     snoozes: list[tuple[int, int]] = dataclasses.field(default_factory=list)
 
     @property
@@ -79,13 +82,13 @@ class Fact:
 
     @property
     def is_late(self) -> bool:
-        deadline = self.rules.deadline(self.since)
+        deadline = self.rules.deadline(self.since, self.team)
         snoozes = list(self.snoozes)
         if self.kind == "waiting" and self.chat.snoozed_at:
             snoozes.append((self.chat.snoozed_at, self.at))
         for began, ended in snoozes:
             if began <= deadline:
-                deadline = self.rules.deadline(ended)
+                deadline = self.rules.deadline(ended, self.team)
         return self.at > deadline
 
     @property
@@ -108,12 +111,13 @@ class Books:
         self.chats: list[Chat] = []
 
     def _add(self, chat: Chat, kind: str, since: int, who: str) -> Fact:
-        chat.facts.append(Fact(chat, kind, since, self.now, who, self.rules))
+        chat.facts.append(Fact(chat, kind, since, self.now, who, self.rules, chat.team))
         return chat.facts[-1]
 
     def _end_wait(self, chat: Chat, kind: str, who: str) -> None:
         if wait := chat.wait:
             wait.kind, wait.at, wait.who, wait.rules = kind, self.now, who, self.rules
+            wait.team = chat.team
         chat.wait = None
 
     def _record_snooze(self, chat: Chat) -> None:
@@ -156,6 +160,7 @@ class Books:
         for chat in self.chats:
             if wait := chat.wait:
                 wait.at, wait.who, wait.rules = self.now, chat.assignee, self.rules
+                wait.team = chat.team
         return [fact for chat in self.chats for fact in chat.facts]
 
 

@@ -12,6 +12,9 @@ from tests.store.stores import TempSqlite, draft, store_draft
 from zmqchat.cluster.peers import Peers
 from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
 from zmqchat.settings.live import RULES_CHECK_JOB
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Close, Give
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.settings import past_rules
 
 MINUTE_MS = 60_000
@@ -56,6 +59,30 @@ async def test_new_values_apply_only_to_later_answers(tmp_path):
         assert await figures(admin) == (5, 7, 0)
         await admin.change("support/-", {"hours.closed": []})
         assert await figures(admin) == (5, 7, 0)
+
+
+async def test_an_ended_wait_keeps_the_target_of_its_team(tmp_path):
+    db, anna = TempSqlite(tmp_path), Author("anna", "Anna")
+    async with admin_node(tmp_path) as admin:
+        await admin.change("team/slow", {"name": "Slow", "targets.chat_s": 900})
+        await admin.change("routing/-", {"default_team": "slow"})
+        await answer_after_ten_minutes(admin, db, "u1")
+        await store_draft(admin.store, draft("u2", "Where is my tent?"))
+        statement = f"UPDATE conversation SET waiting_since = waiting_since - {10 * MINUTE_MS}"
+        await asyncio.to_thread(db.run, statement)
+        await admin.store.write(cases.act, "u2", Close(anna))
+
+        async def verdicts():
+            total = (await admin.call("/api/numbers/overview"))["total"]
+            return total["withinTarget"], total["missedTarget"]
+
+        assert await verdicts() == (1, 0)
+        await admin.store.write(cases.act, "u1", Give(anna, team="", seen="anna"))
+        assert await verdicts() == (1, 0)
+        await admin.change("team/slow", {"targets.chat_s": 60})
+        assert await verdicts() == (1, 0)
+        await answer_after_ten_minutes(admin, db, "u3")
+        assert await verdicts() == (1, 1)
 
 
 async def test_one_node_ends_the_values_of_a_node_that_has_left(tmp_path):

@@ -75,6 +75,7 @@ class Week:
         await configure(self.here, "routing/-", visibility="all")
         await configure(self.here, "site/wool", origins=["https://wool.example"])
         await self._set_hours(self.books.rules)
+        await self._set_team_targets("sales", chat_s=30, email_s=HOUR)
 
     async def play_day(self, day: int) -> None:
         """Steps come in bursts, so that answers fall on both sides of a target of minutes."""
@@ -104,7 +105,7 @@ class Week:
         chat = self.rng.choice(chats if self.rng.random() < 0.6 else chats[-1:])
         action = self.rng.choice(self._possible_actions(chat))
         is_overdue = chat.wait in self.books.facts() and chat.wait.is_late
-        keeps_share = is_overdue and action != self._mark_as_junk
+        keeps_share = is_overdue and action not in (self._mark_as_junk, self._hand_over)
         before = keeps_share and await self._read_share()
         await action(chat)
         await self.shop.node.jobs.run("snoozed cases")  # also records what was written in a snooze
@@ -121,6 +122,8 @@ class Week:
         actions = [self._ask, self._close, self._close]
         if chat.wait:
             actions += [self._answer] * 4
+        if chat.wait and not chat.snoozed_at:
+            actions += [self._hand_over] * 2
         if not chat.snoozed_at:
             actions += [self._snooze] * (2 if chat.wait else 1)
         if not chat.snoozed_at and not chat.assignee:
@@ -186,6 +189,10 @@ class Week:
         await self.shop.act(chat.name, "anna", "snooze", until=local(until).isoformat())
         self.books.snooze(chat, until)
 
+    async def _hand_over(self, chat: Chat) -> None:
+        (chat.team,) = set(TEAMS) - {chat.team}
+        await self.shop.act(chat.name, "anna", "give", team=chat.team)
+
     async def _mark_as_junk(self, chat: Chat) -> None:
         act, path = self.rng.choice((("block", "/case"), ("spam", "/spam")))
         await self.shop.act(chat.name, "anna", act, path)
@@ -196,7 +203,10 @@ class Week:
     async def _change_settings(self) -> None:
         before = await self._read_past()
         rules, choice = self.books.rules, self.rng.choice
-        if self.rng.random() < 0.5:
+        if (draw := self.rng.random()) < 0.35:
+            own = {"chat_s": choice((None, 20, 600)), "email_s": choice((None, HOUR, 30 * HOUR))}
+            await self._set_team_targets(choice(TEAMS), **own)
+        elif draw < 0.65:
             targets = {"chat_s": choice((30, 120, 900)), "email_s": choice((1, 8, 20)) * HOUR}
             changes = {f"targets.{key}": value for key, value in targets.items()}
             await configure(self.here, "desk/-", **changes)
@@ -208,6 +218,12 @@ class Week:
             await self._set_hours(dataclasses.replace(rules, **hours, days_off=days_off))
         self.shop.record("", "rules", value=self.books.rules)
         assert await self._read_past() == before
+
+    async def _set_team_targets(self, team: str, **targets: int | None) -> None:
+        changes = {f"targets.{key}": value for key, value in targets.items()}
+        await configure(self.here, f"team/{team}", **changes)
+        rules = self.books.rules
+        self.books.rules = dataclasses.replace(rules, by_team=rules.by_team | {team: targets})
 
     async def _set_hours(self, rules: Rules) -> None:
         changes = {

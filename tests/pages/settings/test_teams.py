@@ -60,6 +60,17 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     enter(page, "Words in the first message", "devis, bon de commande")
     is_saved(page, "Words in the first message")
     expect(page.get_by_text("“devis” or “bon de commande”; or if the page")).to_be_visible()
+    enter(page, "Customer fields", "Plan = Pro\nEnterprise")
+    expect(field(page, "Customer fields")).to_contain_text(
+        "“Enterprise” is not valid. Enter a name"
+    )
+    enter(page, "Customer fields", "Plan=Enterprise")
+    is_saved(page, "Customer fields")
+    expect(page.get_by_text("if the customer has the field “Plan = Enterprise”")).to_be_visible()
+    for label, seconds in ("15 minutes", 900), ("General: 8 hours", None):
+        page.get_by_label("Chat after hours").select_option(label=label)
+        is_saved(page, "Chat after hours")
+        assert stored(page, "team", team)["targets.email_s"] == seconds
     is_accessible(page)
 
     page.get_by_role("link", name="Teams", exact=True).click()

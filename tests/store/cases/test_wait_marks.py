@@ -100,7 +100,10 @@ async def test_one_deadline(db, story):
         waits = await store.read(fetch_rows, query.order_by(EndedWaitTable.id))
         marks = WaitClock(await store.read(wait_marks.read, [IDA]))
         assert [marks.start(IDA, *wait) / HOUR for wait in waits] == starts
-        assert marks.target_start(store.deadline_rules, IDA, *waits[-1]) / HOUR + TARGET == deadline
+        assert (
+            marks.target_start(store.deadline_rules, IDA, *waits[-1], team=None) / HOUR + TARGET
+            == deadline
+        )
 
 
 @pytest.mark.parametrize(("steps", "count"), [("", 1), ("ask:51", 0), ("wait:51", 0)])

@@ -6,8 +6,8 @@ import pytest
 
 from tests.store.stores import opened
 from tests.support.waits import StoredWait, store_waits
-from zmqchat.config import Auth, Config
-from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
+from zmqchat.config import Auth, Config, TeamConfig
+from zmqchat.config.sections.desk import AnswerTargets, DeskConfig, TeamTargets
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.support import Hours, Support
 from zmqchat.config.targets import DeadlineRules
@@ -34,13 +34,14 @@ FILTERS = (
 )
 
 
-def make_context(here=(), **targets):
+def make_context(here=(), sales=TeamTargets(), **targets):  # noqa: B008 - it is frozen
     east = Site(name="east", hours=Hours("Asia/Tokyo", "8:00-12:00, 20:00-23:00", sun="9:00-11:00"))
     config = Config(
         nodes=[],
         support=Support(hours=Hours("Europe/Berlin", "9:00-17:00")),
         auth=Auth(sites=[east]),
         desk=DeskConfig(targets=AnswerTargets(**targets)),
+        teams=[TeamConfig("sales", "Sales", targets=sales)],
     )
     return QueueContext(DeadlineRules(config), MESSENGERS, frozenset(here), NOW)
 
@@ -59,21 +60,22 @@ def expected_entry(context, wait):
     # These snoozes paused no wait, so the target counts from the question that followed.
     start = max(wait.since, wait.written_at) if wait.is_woken else wait.since
     return QueueEntry(
-        *(NOW, name, channel, wait.since, context.rules.deadline(name, start, end)),
+        *(NOW, name, channel, wait.since, context.rules.deadline(name, start, end, team=wait.team)),
         *(name in context.here, wait.is_urgent or wait.is_woken, wait.written_at),
         *(end, end and context.rules.closing_at(name, end), wait.team, wait.assignee),
     )
 
 
 @pytest.mark.parametrize(
-    "seed", [0, *(pytest.param(n, marks=pytest.mark.long) for n in range(1, 6))]
+    "seed", [0, *(pytest.param(n, marks=pytest.mark.long) for n in range(1, 8))]
 )
 async def test_pages_equal_a_complete_sort(db, monkeypatch, seed):
     monkeypatch.setattr(reader, "BATCH_ROWS", 12)
     rng = random.Random(seed)
     waits = [random_wait(rng, number) for number in range(150 if seed else 70)]
     targets = ({}, {"chat_s": 20_000, "email_s": 60}, {"messenger_s": 90_000})[seed % 3]
-    context = make_context([wait.name for wait in waits[:4]], **targets)
+    sales = (TeamTargets(10, 10, 10), TeamTargets(), TeamTargets(90_000, None, 900))[seed // 3]
+    context = make_context([wait.name for wait in waits[:4]], sales, **targets)
     entries = [expected_entry(context, wait) for wait in waits]
     async with opened(db) as store:
         await store.write(store_waits, waits)
@@ -98,6 +100,20 @@ async def test_a_page_transfers_little_of_a_long_queue(db, monkeypatch, name):
         await store.write(store_waits, waits)
         page = await store.read(read_queue, make_context([waits[-1].name]), limit=3)
     assert [entry.conversation for entry in page] == [waits[n].name for n in (-1, 0, 1)]
+    assert len(rows) == reader.BATCH_ROWS + 1
+
+
+async def test_a_teams_shorter_target_overtakes_a_long_queue_cheaply(db, monkeypatch):
+    start, name = NOW - 30 * MINUTE, "v-email-{:016x}"
+    waits = [StoredWait(name.format(n), start + n, start + n) for n in range(1000)]
+    waits[-1] = waits[-1]._replace(team="sales")
+    rows, make_entry = [], reader._make_entry
+    monkeypatch.setattr(reader, "_make_entry", lambda *args: rows.append(1) or make_entry(*args))
+    async with opened(db) as store:
+        await store.write(store_waits, waits)
+        page = await store.read(read_queue, make_context(sales=TeamTargets(email_s=900)), limit=2)
+    assert [entry.conversation for entry in page] == [waits[n].name for n in (-1, 0)]
+    assert page[0].deadline == page[0].since + 15 * MINUTE
     assert len(rows) == reader.BATCH_ROWS + 1
 
 

@@ -29,7 +29,7 @@ async def record(store, at_ms, config):
 
 async def targets_at(store, *times):
     rules_at = await store.read(past_rules.read, DEFAULTS)
-    return [rules_at(ms).deadline("u1", 0) // 1000 for ms in times]
+    return [rules_at(ms).deadline("u1", 0, team=None) // 1000 for ms in times]
 
 
 async def end_wait(store, db, at_ms):
@@ -82,5 +82,7 @@ async def test_removed_days_off_and_sites_still_apply_to_their_time(db, customer
         rules_at = await store.read(past_rules.read, DEFAULTS)
     assert rules_at(1500).inputs == DeadlineRules(before).inputs
     # Eight open hours from Monday: until Wednesday at 17:00 in Berlin.
-    assert rules_at(1500).deadline(customer, MONDAY_MS) == MONDAY_MS + (48 + 16) * HOUR_MS
+    assert (
+        rules_at(1500).deadline(customer, MONDAY_MS, team=None) == MONDAY_MS + (48 + 16) * HOUR_MS
+    )
     assert rules_at(2500).inputs == DEFAULTS.inputs

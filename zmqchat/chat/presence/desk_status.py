@@ -21,6 +21,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, may_see
 from zmqchat.store.messages import customer_profile, owners
+from zmqchat.store.writer import customer_fields
 from zmqchat.store.writer.routing import Router
 from zmqchat.tasks import PeriodicTask, run_in_batches
 
@@ -142,8 +143,10 @@ def _read_owners(
 ) -> dict[str, owners.Owner]:
     """Return the owner that each conversation has, or would get with its first message."""
     found = owners.read(database, customers)
-    for name, details in customer_profile.find_all(database, customers - found.keys()).items():
+    new = customers - found.keys()
+    fields = customer_fields.read(database, new if router.has_fields else ())
+    for name, details in customer_profile.find_all(database, new).items():
         visit = details.visit
         route = Route(visit.site, visit.address, visit.used_language)
-        found[name] = owners.Owner(router.select_team(name, route), None)
+        found[name] = owners.Owner(router.select_team(name, route, fields=fields.get(name)), None)
     return found

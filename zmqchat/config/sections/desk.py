@@ -34,6 +34,16 @@ class AnswerTargets(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = 28_800
 
 
+class TeamTargets(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A team's own targets. For one that is not set, desk.targets applies."""
+
+    chat_s: Annotated[_Target | None, "Seconds for a chat."] = None
+    messenger_s: Annotated[_Target | None, "Seconds for messengers and the API channel."] = None
+    email_s: Annotated[
+        _Target | None, "Seconds for e-mail, and for chats that begin outside the opening hours."
+    ] = None
+
+
 class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How conversations are closed and counted; see docs/owners/closing.md."""
 

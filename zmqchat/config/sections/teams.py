@@ -9,6 +9,7 @@ from msgspec import Meta
 
 from zmqchat.config.formats import (
     EMAIL,
+    FIELD_RULE,
     IDENTIFIER,
     LANGUAGE,
     PAGE_PREFIX,
@@ -19,10 +20,11 @@ from zmqchat.config.formats import (
     WORD,
 )
 from zmqchat.config.key_specs import EDITABLE
+from zmqchat.config.sections.desk import TeamTargets
 
 
 class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A team of agents. A new conversation must match a word, a sender, or all its other rules."""
+    """A team of agents. A conversation must match a field, word or sender, or all other rules."""
 
     id: Annotated[str, SLUG, "Permanent identifier of the team.", Meta(examples=["sales"])]
     name: Annotated[str, TITLE, EDITABLE, "Name shown to agents.", Meta(examples=["Sales"])]
@@ -62,6 +64,12 @@ class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         EDITABLE,
         "Rule: the first e-mail comes from one of these, and has not failed the sender check.",
     ] = []
+    fields: Annotated[
+        list[Annotated[str, FIELD_RULE]],
+        EDITABLE,
+        "Rule: the customer has one of these fields, signed by the site or set by its back end.",
+    ] = []
+    targets: Annotated[TeamTargets, EDITABLE] = TeamTargets()
 
 
 class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -88,6 +88,7 @@ class Fact(msgspec.Struct, gc=False):
     is_junk: bool = False
     snoozed_at: int | None = None  # of a running wait that is snoozed now
     has_marks: bool = False  # its conversation has a `WaitMark`
+    target_team: str | None = None  # whose targets apply; ``team`` changes with later handovers
     is_thanks: bool = False  # an unanswered wait that has only thanks
     target_since: int | None = None  # when its target began to run; by default, ``since``
     hours_site: str = ""  # the site whose opening hours apply
@@ -105,7 +106,7 @@ class Fact(msgspec.Struct, gc=False):
         if self.kind not in WITH_TARGET or not self.is_timed or self.is_thanks:
             return False
         channel, since = get_customer_channel(self.customer), self.target_since or self.since
-        deadline = self.rules.target_time(channel, self.hours_site, since)
+        deadline = self.rules.target_time(channel, self.hours_site, since, self.target_team)
         return (self.snoozed_at or self.at) > deadline
 
     def group_keys(self, by: Grouping | None) -> Sequence[str]:
@@ -188,7 +189,7 @@ def read(
             else:
                 wait = (fact.customer, fact.stored_since, fact.at)
                 fact.since = clock.start(*wait)
-                fact.target_since = clock.target_start(fact.rules, *wait)
+                fact.target_since = clock.target_start(fact.rules, *wait, team=fact.target_team)
         for fact in batch:
             if fact.kind is FactKind.OTHER_END and fact.since == fact.stored_since:
                 fact.is_thanks = fact.is_late() and _had_only_thanks(database, fact)
@@ -351,5 +352,6 @@ def _select(
         source.is_junk,
         source.snoozed_at,
         wait_marks.has_any(),
+        source.target_team,
         TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

@@ -165,7 +165,10 @@ def read_overdue(
             team=None,
             has_bot=False,
             hours_site=rules.get_site(entry.conversation),
-            target_since=clock.target_start(rules, entry.conversation, entry.since, entry.now_ms),
+            target_team=entry.team,
+            target_since=clock.target_start(
+                rules, entry.conversation, entry.since, entry.now_ms, team=entry.team
+            ),
         )
         for entry in entries
         if entry.conversation in ids  # unless the customer has just been erased

@@ -20,6 +20,14 @@ class Author(NamedTuple):
 SYSTEM_AUTHOR = Author("", "zmqchat")  # of automatic entries and messages
 
 
+class TeamSource(enum.StrEnum):
+    """How a conversation got its team."""
+
+    CHOICE = "choice"  # of the customer or the staff, or by its channel; no field changes it
+    FIELD = "field"
+    RULE = "rule"  # any other rule, or the default
+
+
 class WaitEnd(enum.StrEnum):
     """Why a wait ended."""
 

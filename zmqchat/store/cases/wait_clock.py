@@ -23,7 +23,9 @@ class WaitClock:
         marks = self._marks.get(customer)
         return counted_since(marks, since, at) if marks else since
 
-    def target_start(self, rules: DeadlineRules, customer: str, since: int, at: float) -> int:
+    def target_start(
+        self, rules: DeadlineRules, customer: str, since: int, at: float, *, team: str | None
+    ) -> int:
         """Return the start for the deadline. A snooze moves it, unless the deadline had passed."""
         start = self.start(customer, since, at)
         marks = self._marks.get(customer, ())
@@ -31,7 +33,7 @@ class WaitClock:
         snoozes = sorted((mark.at, mark.start) for mark in marks if mark.kind is MarkKind.SNOOZE)
         for snoozed_at, ended_at in snoozes:
             is_in_wait = max(since, start) <= snoozed_at <= at
-            if is_in_wait and snoozed_at <= rules.deadline(customer, start):
+            if is_in_wait and snoozed_at <= rules.deadline(customer, start, team=team):
                 # A mail that was read late may have ended the snooze.
                 start = max(snoozed_at, self.start(customer, ended_at, ended_at))
         return start

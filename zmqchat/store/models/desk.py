@@ -20,6 +20,8 @@ class EndedWaitTable(Table):
     ended_at = peewee.BigIntegerField(index=True)
     agent = peewee.CharField(64, null=True, index=True)  # who answered; null if unanswered
     reason = no_names(peewee.CharField(16, null=True))  # a `WaitEnd`; older nodes don't set it
+    # The conversation's team when the wait ended. It selects the target; older nodes don't set it.
+    team = no_names(peewee.CharField(32, null=True))
 
 
 class WaitMarkTable(Table):

@@ -1,6 +1,6 @@
 """A *lane* holds customers whose names differ only in their individual part.
 
-They share a channel and a site, and so their targets and opening hours.
+They share a channel and a site, and so their general targets and opening hours.
 """
 
 from __future__ import annotations

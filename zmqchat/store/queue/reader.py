@@ -3,7 +3,8 @@
 The database cannot sort by deadline. The reader therefore walks once through the index of
 ``waiting_since``, and keeps the best rows. A *lane* holds customers of one channel and one site.
 Within it, a later wait has a later deadline: once a lane has fallen behind the end of the page, the
-database leaves out its remaining rows, except those that something else may move forward.
+database leaves out its remaining rows, except those that something else may move forward, such as
+a team's shorter target.
 """
 
 from __future__ import annotations
@@ -41,6 +42,7 @@ _HAS_OTHER_START = IS_WOKEN | is_marked()
 # Positions in a row of `_select`. Rows stay plain tuples, since a page can read thousands.
 _NAME_AT = 0
 _SINCE_AT = 1
+_TEAM_AT = 5
 _HAS_OTHER_START_AT = 8
 _ID_AT = 9  # only in `read_page`
 _get_key = attrgetter("key")
@@ -152,7 +154,10 @@ class _QueueScan:
             last_id = rows[-1][_ID_AT]
             query = ordered.where(since <= _SINCE, (since < _SINCE) | (row_id > last_id))
             if narrowed := list(self._narrow(lanes, since)):
-                query = query.where(Case(None, narrowed, 1) | _IS_URGENT | is_marked())
+                may_reach_page = Case(None, narrowed, 1) | _IS_URGENT | is_marked()
+                if teams := self._find_teams_ahead(lanes, since):
+                    may_reach_page |= fn.COALESCE(ConversationTable.team, "").in_(sorted(teams))
+                query = query.where(may_reach_page)
             if may_read_rest and len(narrowed) == len(lanes):
                 if self._read_if_few(query):
                     break
@@ -182,7 +187,7 @@ class _QueueScan:
         rules, last = self._context.rules, self.best[-1]
 
         def is_behind(kind: TargetKind) -> bool:
-            return (QueueRank.OTHER, rules.time_for(kind, site, since), since) > last.key[:3]
+            return self._is_behind(kind, site, since, None)
 
         if not is_behind(rules.kind(customer, since)):
             return None
@@ -195,6 +200,22 @@ class _QueueScan:
         if change is None or (is_behind(TargetKind.CHAT) and is_behind(TargetKind.EMAIL)):
             return self._is_changed
         return self._is_changed | (change <= _SINCE)
+
+    def _find_teams_ahead(self, lanes: dict[str | None, list[str]], since: int) -> set[str]:
+        """Return the teams whose shorter targets let waits from ``since`` reach a full page."""
+        rules, teams = self._context.rules, set[str]()
+        if len(self.best) != self._limit:
+            return teams
+        sites = {rules.get_site(names[0]) for names in lanes.values()}
+        for kind in TargetKind:
+            for team in rules.list_faster_teams(kind):
+                if not all(self._is_behind(kind, site, since, team) for site in sites):
+                    teams.add(team)
+        return teams
+
+    def _is_behind(self, kind: TargetKind, site: str, since: int, team: str | None) -> bool:
+        deadline = self._context.rules.time_for(kind, site, since, team)
+        return (QueueRank.OTHER, deadline, since) > self.best[-1].key[:3]
 
     def _select(self) -> Any:
         table, message = ConversationTable, MessageTable
@@ -212,7 +233,9 @@ class _QueueScan:
         entries = {entry.conversation: entry for entry in self.best}  # a row can be read twice
         rules = self._context.rules
         marked = {row[_NAME_AT]: row[_SINCE_AT] for row in rows if row[_HAS_OTHER_START_AT]}
-        starts = read_target_starts(self._database, rules, marked, marked, self._context.now_ms)
+        teams = {row[_NAME_AT]: row[_TEAM_AT] for row in rows if row[_HAS_OTHER_START_AT]}
+        now_ms = self._context.now_ms
+        starts = read_target_starts(self._database, rules, marked, teams, marked, now_ms)
         for row in rows:
             entry = _make_entry(self._context, row)
             if entry.conversation in starts:
@@ -230,7 +253,7 @@ def _make_entry(context: QueueContext, row: Sequence[Any]) -> QueueEntry:
         name,
         get_customer_channel(name),
         since,
-        context.rules.deadline(name, since, window_ends_at),
+        context.rules.deadline(name, since, window_ends_at, team=team),
         name in context.here,
         bool(is_urgent),
         written_at,
@@ -243,7 +266,7 @@ def _make_entry(context: QueueContext, row: Sequence[Any]) -> QueueEntry:
 
 
 def _move_deadline(rules: DeadlineRules, entry: QueueEntry, start: int) -> QueueEntry:
-    deadline = rules.deadline(entry.conversation, start, entry.window_ends_at)
+    deadline = rules.deadline(entry.conversation, start, entry.window_ends_at, team=entry.team)
     return entry._replace(deadline=deadline, queued_deadline=entry.deadline)
 
 

@@ -1,7 +1,7 @@
 """Remembers which targets and opening hours were in force when, so that past figures stay.
 
-Each node records the values that it applies, wherever they came from. Nothing is stored per wait:
-the time at which a wait ended selects its version.
+Each node records the values that it applies, wherever they came from. The time at which a wait
+ended selects its version, and the team that is stored with it selects the targets in that.
 
 The version at time 0 covers everything before the first record. It follows the settings until a
 wait has ended in that time, so the first imported history gets the values at its import.
@@ -17,10 +17,11 @@ import msgspec
 
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.auth import Auth
-from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
+from zmqchat.config.sections.desk import AnswerTargets, DeskConfig, TeamTargets
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.support import Hours, Support
-from zmqchat.config.targets import DeadlineRules
+from zmqchat.config.sections.teams import TeamConfig
+from zmqchat.config.targets import DeadlineRules, list_team_targets
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import EndedWaitTable, fetch_rows
@@ -29,17 +30,18 @@ from zmqchat.store.models.settings import PastRulesTable
 RulesAt = Callable[[int], DeadlineRules]
 
 
-class _Version(msgspec.Struct):
+class _Version(msgspec.Struct, omit_defaults=True):
     """All settings that `DeadlineRules` reads. This is stored, so a new field needs a default."""
 
     targets: AnswerTargets
     hours: Hours
     site_hours: dict[str, Hours]
+    team_targets: dict[str, TeamTargets] = {}
 
 
 def _encode(config: Config) -> str:
     sites = {site.name: site.hours for site in config.auth.sites}
-    version = _Version(config.desk.targets, config.support.hours, sites)
+    version = _Version(config.desk.targets, config.support.hours, sites, list_team_targets(config))
     return msgspec.json.encode(version, order="deterministic").decode()
 
 
@@ -47,7 +49,9 @@ def _decode(value: str) -> DeadlineRules:
     version = msgspec.json.decode(value, type=_Version)
     sites = [Site(name=name, hours=hours) for name, hours in version.site_hours.items()]
     desk, support = DeskConfig(targets=version.targets), Support(hours=version.hours)
-    return DeadlineRules(Config(nodes=[], desk=desk, support=support, auth=Auth(sites=sites)))
+    teams = [TeamConfig(team, team, targets=own) for team, own in version.team_targets.items()]
+    config = Config(nodes=[], desk=desk, support=support, auth=Auth(sites=sites), teams=teams)
+    return DeadlineRules(config)
 
 
 def _read_versions(database: Database) -> list[tuple[int, str]]:

@@ -1,4 +1,4 @@
-"""Selects a new conversation's team, in the transactions that store its first messages.
+"""Selects a conversation's team, in the transactions that store the first messages of a topic.
 
 See docs/owners/teams.md.
 """
@@ -7,18 +7,28 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from zmqchat.config import Routing, TeamConfig
+from zmqchat.config.field_rules import FieldRules, Fields
 from zmqchat.config.first_message import FirstMessage, MessageRules
 from zmqchat.config.team_rules import match_language, match_page, with_browser_region
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.names import get_customer_site
+from zmqchat.protocol.names import get_customer_channel, get_customer_site
+from zmqchat.store.cases.case_state import TeamSource
 from zmqchat.store.db.dialects.base import HeadRow, OpeningMessage
 from zmqchat.store.db.records import Draft
 
 MAX_ROUTED_MESSAGES = 3  # of the customer, in a new chat
 
 _Rank = tuple[int, int, int, bool]
+
+
+class Routed(NamedTuple):
+    """A team, and why it was selected."""
+
+    team: str | None
+    source: TeamSource
 
 
 class Router:
@@ -29,11 +39,19 @@ class Router:
         self._routing = routing
         self.auto_assign = routing.auto_assign
         self.has_words = any(team.words for team in teams)
+        self.has_fields = any(team.fields for team in teams)
 
     @functools.cached_property
     def _message_rules(self) -> MessageRules | None:
         teams = [team for team in self._teams.values() if team.words or team.senders]
         return MessageRules(teams) if teams else None
+
+    @functools.cached_property
+    def _field_rules(self) -> FieldRules:
+        return FieldRules(list(self._teams.values()))
+
+    def match_fields(self, fields: Fields | None) -> str | None:
+        return self._field_rules.find_team(fields) if fields else None
 
     def match_message(self, draft: Draft) -> str | None:
         """Return the team whose words or senders match a customer's message."""
@@ -56,12 +74,45 @@ class Router:
         return head.team is None or head.team not in matched
 
     def select_team(
-        self, customer: str, route: Route | None, draft: Draft | None = None
+        self,
+        customer: str,
+        route: Route | None,
+        draft: Draft | None = None,
+        fields: Fields | None = None,
     ) -> str | None:
+        return self.route(customer, route, draft, fields).team
+
+    def route(
+        self, customer: str, route: Route | None, draft: Draft | None, fields: Fields | None
+    ) -> Routed:
         """Return the team that the customer chose, else the best match, else the default team."""
         route = route or Route()
         if self.is_offered(route.team):
-            return route.team
+            return Routed(route.team, TeamSource.CHOICE)
+        if team := self.match_fields(fields):
+            return Routed(team, TeamSource.FIELD)
+        return Routed(self._apply_other_rules(customer, route, draft), TeamSource.RULE)
+
+    def route_new_topic(self, head: HeadRow, draft: Draft, fields: Fields) -> Routed | None:
+        """Return another team for a returning customer, if her fields ask for one.
+
+        One whom a field has brought to her team leaves it when no field matches any more.
+        """
+        is_restricted = head.team is not None and self._routing.visibility == "teams"
+        if is_restricted or draft.team is not None or self._may_be_chosen(head):
+            return None
+        if head.team_source != TeamSource.FIELD and self.match_fields(fields) is None:
+            return None
+        routed = self.route(head.customer, draft.route, draft, fields)
+        return None if routed.team == head.team or routed.source is TeamSource.CHOICE else routed
+
+    def _may_be_chosen(self, head: HeadRow) -> bool:
+        """Where the source is not stored, any offered team may be the customer's choice."""
+        if head.team_source is None:
+            return not get_customer_channel(head.customer) and self.is_offered(head.team)
+        return head.team_source == TeamSource.CHOICE
+
+    def _apply_other_rules(self, customer: str, route: Route, draft: Draft | None) -> str | None:
         if draft is not None and (matched := self.match_message(draft)):
             return matched
         site = get_customer_site(customer) or route.site

@@ -63,7 +63,9 @@ async def test_a_messenger_without_a_site_has_the_hours_of_the_only_site(tmp_pat
 
         def days_to_deadline(customer):
             now_ms = int(datetime.now(UTC).timestamp() * 1000)
-            return (shop.store.deadline_rules.deadline(customer, now_ms) - now_ms) / 86_400_000
+            return (
+                shop.store.deadline_rules.deadline(customer, now_ms, team=None) - now_ms
+            ) / 86_400_000
 
         assert days_to_deadline(received.customer) > 2
         assert days_to_deadline("v-0123456789abcdef") < 1  # a chat has the hours of the desk

@@ -7,17 +7,21 @@ import types
 
 import peewee
 import pytest
+from msgspec.structs import replace
 
 from tests.store.sql_relay import Change, SqlRelay
-from tests.store.stores import TempMysql, draft, opened, send, store_draft
+from tests.store.stores import TempMysql, change_rules, draft, opened, send, store_draft
 from zmqchat.cli.diagnosis import checks
+from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close, Take
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects import dialect_from_url, mysql_requests
 from zmqchat.store.db.records import Stored
-from zmqchat.store.messages import edits
+from zmqchat.store.messages import customer_profile, edits
+from zmqchat.store.writer.routing import Router
 
 ANNA = Author("anna", "Anna")
 
@@ -65,6 +69,24 @@ async def test_round_trips_of_what_a_person_waits_for(relay, db):
         "edit": 8,
         "done": 16,
     }
+
+
+async def test_field_rules_cost_a_message_no_round_trip(relay, db):
+    async def count(store, name):
+        signed = {"proven": CustomerAttributes(fields={"Plan": "Pro"})}
+        first = await count_requests(relay, store_draft(store, draft(name, "Hello")))
+        await store.write(customer_profile.update, name, signed)
+        await store_draft(store, replace(draft(name, "Hi", agent="bot"), assigns_case=False))
+        second = await count_requests(relay, store_draft(store, draft(name, "A tent?")))
+        await store.write(cases.act, name, Close(ANNA))
+        return first, second, await count_requests(relay, store_draft(store, draft(name, "Pegs?")))
+
+    async with through(relay, db) as store:
+        without_rules = await count(store, "u1")
+        teams = [TeamConfig("pro", "Pro", fields=["Plan = Pro"])]
+        change_rules(store, router=Router(teams, Routing()))
+        assert await count(store, "u2") == without_rules
+    assert db.run("SELECT customer FROM conversation WHERE team = 'pro'")[0][0] == "u2"
 
 
 @pytest.mark.parametrize(

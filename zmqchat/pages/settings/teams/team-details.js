@@ -14,6 +14,7 @@ import { attempt, enqueue } from "../../shell/forms/api.js";
 import { getCard, getCards } from "../cards.js";
 import { navigate, settingField } from "../setting.js";
 import { describeProblem } from "../problems.js";
+import { makeTeamTargetsCard } from "../rules/targets.js";
 import { makeRulesCard } from "./team-rules.js";
 import { usedLanguages } from "../website/texts.js";
 import { translationsControl } from "../website/translations.js";
@@ -36,6 +37,7 @@ export function makeTeamCards(team, roster) {
   return [
     make("section", "form-card", title, name, members.element),
     makeRulesCard(team),
+    makeTeamTargetsCard(team),
     makeCustomerChoiceCard(team),
     makeAlertsCard(team),
     row(remove, errorLabel),

@@ -47,6 +47,9 @@ export function makeRulesCard(team) {
   return formCard(
     t("rules.title"),
     make("div", "", summary, ...makeChannelHints(team)),
+    settingField(team, "fields", t("rules.fields"), linesControl(), {
+      help: t("rules.fields_hint"),
+    }),
     settingField(team, "words", t("rules.words"), linesControl(), {
       help: `${t("rules.words_hint")} ${t("rules.words_scope")}`,
     }),
@@ -76,15 +79,16 @@ function makeChannelHints(team) {
 
 /** @param {Card} team */
 export function describeRules({ values }) {
-  const { words, senders } = values;
-  const quoted = words.map((/** @type {string} */ word) => t("rules.word", { word }));
+  const { fields, words, senders } = values;
+  const quote = (/** @type {string} */ word) => t("rules.word", { word });
   const visitRules = [
     describeRule("rules.site_is", values["sites"].map(getSiteLabel)),
     describeRule("rules.page_is", values["pages"]),
     describeRule("rules.language_is", values["languages"].map(languageName)),
   ];
   const alternatives = [
-    describeRule("rules.word_is", quoted),
+    describeRule("rules.field_is", fields.map(quote)),
+    describeRule("rules.word_is", words.map(quote)),
     describeRule("rules.sender_is", senders),
     visitRules.filter(Boolean).join(t("rules.and")),
   ];
