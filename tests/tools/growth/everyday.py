@@ -178,11 +178,13 @@ class _Day:
 
     async def _handle(self, kind: str, customer: str) -> None:
         case = f"/api/conversations/{customer}"
+        notice = {"clientId": kind, "messages": [{"conversation": customer, "msg": "Fixed."}]}
         for name, path, body in (
             ("answer", "/api/messages", {"msg": "Tomorrow.", "receiver": customer}),
             ("add a note to", f"{case}/entries", {"msg": f"@{AGENT} for you"}),
             ("tag", f"{case}/labels", {"add": [1]}),
             ("close", f"{case}/case", {"act": "done", "seq": 3}),
+            ("send a notice to", "/api/notices", notice),
             ("export", f"/api/customers/{customer}/export", None),
             ("erase", f"/api/customers/{customer}/erasure", {"confirm": "erase"}),
         ):
