@@ -9,6 +9,7 @@ from tests.store.stores import draft, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.customer_records import overview, queries
 from zmqchat.features.installed import DATA
+from zmqchat.features.persons import links
 from zmqchat.features.privacy import ownership, person_export, privacy
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
@@ -74,6 +75,17 @@ async def test_only_a_proven_address_shares_records(db):
 
         await shop.decide(chat, "unlink", first)
         assert (await read(shop, second), await read(shop, chat)) == (["mail"], ["chat"])
+
+
+async def test_a_site_user_shares_records_with_her_imported_history(db):
+    async with customers(db) as shop:
+        for name in ("shop:42", "v-history", "v-typist"):
+            await write(shop, await shop.visitor(name, ""), name)
+        await shop.in_transaction(links.link_proven, "v-history", "shop:42")
+        await shop.decide("shop:42", "link", "v-typist")
+        assert await read(shop, "shop:42") == ["shop:42", "v-history"]
+        assert await read(shop, "v-history") == ["v-history", "shop:42"]
+        assert await read(shop, "v-typist") == ["v-typist"]
 
 
 async def test_an_account_needs_no_conversation_to_share_its_record(db):

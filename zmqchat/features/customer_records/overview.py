@@ -53,10 +53,14 @@ def list_showing(database: Database, customer: str) -> set[str]:
 
 
 def _list_same_person(database: Database, customer: str, viewer: Viewer) -> list[str]:
-    """List the others who own one of the customer's addresses, unless an agent has unlinked them.
+    """List a site user's imported histories, and the others who own one of her addresses."""
+    names = graph.find_same_user(database, customer)
+    visible = _list_visible_chats(database, set(names), viewer)
+    return list(dict.fromkeys([*visible, *_list_address_owners(database, customer, viewer)]))
 
-    Links are not followed: they prove nothing.
-    """
+
+def _list_address_owners(database: Database, customer: str, viewer: Viewer) -> list[str]:
+    """Omit those whom an agent has unlinked. An agent's link proves nothing, and adds none."""
     if not (owned := set(list_owned(database, customer))):
         return []
     without = graph.find_separate(database, graph.find_members(database, customer))
@@ -65,13 +69,13 @@ def _list_same_person(database: Database, customer: str, viewer: Viewer) -> list
     listed = profiles.read_members(database, candidates, viewer)
     names = [one.customer for one in listed if not owned.isdisjoint(one.addresses)]
     unlisted = candidates - {one.member for one in listed}
-    names += _list_without_conversation(database, unlisted, viewer)
+    names += _list_visible_chats(database, unlisted, viewer)
     return [name for name in names if owned.intersection(list_owned(database, name))]
 
 
-def _list_without_conversation(database: Database, unlisted: set[str], viewer: Viewer) -> list[str]:
-    """List the chat accounts that have no conversation. An expired one still has its team."""
-    names = sorted(name for name in unlisted if not get_customer_channel(name))
+def _list_visible_chats(database: Database, customers: set[str], viewer: Viewer) -> list[str]:
+    """List the chat accounts, also without a conversation. An expired one still has its team."""
+    names = sorted(name for name in customers if not get_customer_channel(name))
     if not names:
         return []
     existing = owners.read(database, names)
