@@ -11,6 +11,7 @@ from tests.support.shop import Shop
 from tests.web.teams import two_teams, write_to
 from zmqchat.features.alerts import unattended
 from zmqchat.features.notices.api import MAX_CONVERSATIONS
+from zmqchat.features.notices.recipients import Candidate, NoticeRecipient, Reach, choose
 from zmqchat.protocol.cases import ClosingReason
 from zmqchat.store.cases import case_entries, case_history, cases
 from zmqchat.store.cases.case_events import CloseInactive
@@ -139,6 +140,13 @@ async def test_a_blank_takes_no_value_that_a_visitor_has_set(tmp_path):
             ("missing_value", {}),
             (None, {"plan": "Pro"}),
         ]
+
+
+@pytest.mark.parametrize(("reach", "chosen"), [(Reach.CHAT, "shop:1"), (Reach.EMAIL, "history")])
+def test_a_users_own_chat_is_preferred_unless_it_reaches_her_less(reach, chosen):
+    both = [NoticeRecipient("history", reach=reach), NoticeRecipient("shop:1", reach=Reach.CHAT)]
+    found = choose([Candidate(one, {"history", "shop:1"}) for one in both])
+    assert [one.conversation for one in found if not one.skipped] == [chosen]
 
 
 async def test_a_bad_request_sends_nothing(tmp_path):

@@ -14,6 +14,7 @@ from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.cases import ClosingReason, ReferenceReason
 from zmqchat.protocol.channels import ChannelOutlook, ChannelStatus, uses_messenger
 from zmqchat.protocol.delivery import FailureReason, MailStatus
+from zmqchat.protocol.names import is_site_user
 from zmqchat.protocol.search_text import fold
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases, references, topics
@@ -120,7 +121,7 @@ def choose(candidates: Sequence[Candidate]) -> list[NoticeRecipient]:
     """Leave one conversation per person: the first, unless another one reaches her better."""
     covered = {name for one in candidates if one.notified for name in one.same_person}
     chosen = {name for one in candidates for name in one.notified}
-    for recipient, same_person, _ in sorted(candidates, key=_is_chat_only):
+    for recipient, same_person, _ in sorted(candidates, key=_rank):
         is_covered = recipient.conversation in covered or not chosen.isdisjoint(same_person)
         if not (recipient.skipped or is_covered):
             chosen.add(recipient.conversation)
@@ -133,8 +134,10 @@ def choose(candidates: Sequence[Candidate]) -> list[NoticeRecipient]:
     ]
 
 
-def _is_chat_only(candidate: Candidate) -> bool:
-    return candidate.recipient.reach is Reach.CHAT
+def _rank(candidate: Candidate) -> tuple[bool, bool]:
+    """A signed-in user reads her own chat, but not the imported history that is linked to it."""
+    recipient = candidate.recipient
+    return recipient.reach is Reach.CHAT, not is_site_user(recipient.conversation)
 
 
 def list_notified(database: Database, notice: Notice, names: Collection[str]) -> set[str]:
