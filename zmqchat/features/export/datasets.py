@@ -36,10 +36,11 @@ def _add_unsubscribed(database: Database, records: Iterable[Record]) -> None:
         ]
 
 
-def _omit_unless_generated(_: Database, records: Iterable[Record]) -> None:
+def _omit_unset_marks(_: Database, records: Iterable[Record]) -> None:
     for record in records:
-        if not record["generated"]:
-            del record["generated"]
+        for mark in ("generated", "agentNotice"):
+            if not record.get(mark):
+                record.pop(mark, None)
 
 
 def _add_counted_since(database: Database, records: Iterable[Record]) -> None:
@@ -129,8 +130,9 @@ DATASETS = (
             "withdrawn": ("is_withdrawn", bool),
             "afterSeq": "after_seq",
             "generated": ("is_generated", bool),
+            "agentNotice": ("is_agent_notice", bool),
         },
-        complete=_omit_unless_generated,
+        complete=_omit_unset_marks,
     ),
     Dataset(
         "scheduled-messages",
@@ -144,7 +146,7 @@ DATASETS = (
             "held": ("is_held", bool),
             "generated": ("is_generated", bool),
         },
-        complete=_omit_unless_generated,
+        complete=_omit_unset_marks,
     ),
     FILES,
     Dataset(

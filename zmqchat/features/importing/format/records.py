@@ -91,6 +91,7 @@ class Message(Record, kw_only=True):
     wants_person: bool = False
     interim: bool = False  # it does not end a wait, such as an automatic reply
     generated: bool = False
+    agent_notice: bool = False  # an interim message from "Write to all"
 
 
 class Entry(Record, kw_only=True):

@@ -101,6 +101,7 @@ class Converter:
             wants_person=record.wants_person,
             is_interim=record.interim,
             is_generated=record.generated,
+            is_agent_notice=record.agent_notice and record.interim,
             kind=KIND_TEXT,
             audience=Audience.ALL.value,
         )

@@ -59,6 +59,7 @@ class MessageRow(msgspec.Struct, gc=False):
     wants_person: bool
     is_interim: bool
     is_generated: bool
+    is_agent_notice: bool
     kind: str
     audience: int
     file: str | None = None

@@ -26,6 +26,8 @@ from zmqchat.features.importing.format.report import ImportCounts
 from zmqchat.features.importing.sources.archive import datasets
 from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
+from zmqchat.features.notices import sending
+from zmqchat.features.notices.recipients import Notice
 from zmqchat.features.persons import graph
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies import sections
@@ -34,12 +36,14 @@ from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import File, Role
 from zmqchat.protocol.delivery import DeliveryState
+from zmqchat.protocol.names import DESK
 from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, routes
-from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.db.records import Draft
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import customer_profile, delivery_states, edits, files
 from zmqchat.store.messages.delivery_states import DeliveryResult
 from zmqchat.store.models import MessageTable
@@ -99,6 +103,8 @@ async def chat(store):
     await store.write(cases.act, "shop:42", Close(ANNA))
     await store.write(cases.rate, "shop:42", Rating.GOOD, "Quick")
     await say(store, "shop:42", "And in blue?")
+    draft = Draft("shop:42", "anna", True, DESK, "shop:42", "Anna", "We have restocked.", "n1")
+    await store.write(sending.send, store, Notice(UNRESTRICTED, "anna", "n1"), draft)
 
 
 def add_mail_customer(transactions):
