@@ -76,11 +76,15 @@ async def test_an_old_node_keeps_a_team_with_fields_and_targets(tmp_path, last_r
 
         new_keys = {"fields": ["Plan = Enterprise"], "targets.chat_s": 900}
         await call("n1", "/api/settings/team/vip", {"changes": {"name": "VIP"} | new_keys})
+        # The last release shows a team without members to everybody.
+        await call("n1", "/api/teams/vip/members", {"user": "root", "member": True})
         routing = {"visibility": "teams", "default_team": "vip"}
         await call("n1", "/api/settings/routing/-", {"changes": routing})
         await call("n2", "/api/settings/team/vip", {"changes": {"name": "Key accounts"}})
 
-        granted = data_of(await ask(f"{cluster.url_of['n2']}/api/identity", body={}))
+        granted = data_of(
+            await ask(f"{cluster.url_of['n2']}/api/identity", body={"displayName": "Zoe"})
+        )
         staff["zoe"] = bearer(granted["user"], granted["token"])
         await call("n2", "/api/messages", {"msg": "It is down"}, "zoe")
         for node in "n1", "n2":

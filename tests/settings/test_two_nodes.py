@@ -21,6 +21,7 @@ from zmqchat.config import Node, ReadLog, Routing, TeamConfig
 from zmqchat.config.cards import (
     GROUP_CHAT_SECTION,
     CardId,
+    with_values,
 )
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing
@@ -76,6 +77,10 @@ TEAM_SETTINGS = {
         "sso_groups": ["sales"],
         "words": ["quote"],
         "senders": ["dealer.example"],
+        "fields": ["Plan = Enterprise"],
+        "targets.chat_s": 60,
+        "targets.messenger_s": 600,
+        "targets.email_s": 900,
     },
     "sso/-": {
         "name": "Shop ID",
@@ -337,7 +342,8 @@ async def test_team_settings_reach_the_other_node(tmp_path):
         await first.change("webhook/crm", {"url": "https://crm.invalid", "teams": ["sales"]})
         await synchronized(first, second)
         settings = second.settings
-        assert settings.teams.by_id == {"sales": TeamConfig("sales", **TEAM_SETTINGS["team/sales"])}
+        sales = with_values(TeamConfig("sales", ""), TEAM_SETTINGS["team/sales"])
+        assert settings.teams.by_id == {"sales": sales}
         assert settings.teams.restricted
         assert settings.config.auth.require_second_factor == ["auditor"]
         assert settings.config.routing == Routing(**TEAM_SETTINGS["routing/-"])

@@ -17,7 +17,7 @@ from zmqchat.store.db import erased_names
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.records import Outcome, Stored
 from zmqchat.store.messages import conversation_lists, conversations
-from zmqchat.store.writer import logins
+from zmqchat.store.writer import customer_fields, logins
 from zmqchat.store.writer.batch import Batch
 from zmqchat.store.writer.rules import StoreRules
 
@@ -55,6 +55,10 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
             "INSERT INTO message_edit (conversation_id, message_id, version, msg, at)"
             " SELECT conversation_id, id, 0, 'before', 1 FROM message WHERE seq = 1"
         )
+        db.run(
+            "INSERT INTO case_entry (conversation_id, kind, author, agent, msg, create_time)"
+            " SELECT id, 'note', 'anna', 'Anna', '', 1 FROM conversation"
+        )
         db.analyze()
         asked: list[tuple[str, Any]] = []
         store._database.query_hooks.append(
@@ -77,6 +81,7 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
         await store.is_erased("c1")
         await store.read(erased_names.erased_since, 3990)
         await store.seconds_until_scheduled(1)
+        await store.read(customer_fields.read, ["c1", "c2"])
         lookups, asked[:] = list(asked), []
         cursor = (await store.read(conversation_lists.list_heads, before=None, limit=5))[-1].cursor
         await store.read(conversation_lists.list_heads, before=cursor, limit=5)
@@ -84,7 +89,7 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
         # Each page of heads also looks up its withdrawn messages.
         lookups += [query for query in asked if "message_edit" in query[0]]
         asked[:] = [query for query in asked if query not in lookups]
-        assert (len(lookups), len(asked)) == (19, 3), "one query each"
+        assert (len(lookups), len(asked)) == (20, 3), "one query each"
         scans = [db.scans(*query, may_walk=False) for query in lookups]
         scans += [db.scans(*query, may_walk=True) for query in asked]
         assert not any(scans), scans

@@ -57,7 +57,7 @@ class DeadlineRules:
         }
         # Everything that the deadlines depend on; `past_rules` must store all of it.
         site_schedules = sorted((site.name, site.hours) for site in config.auth.sites)
-        self.inputs = (targets, team_targets, config.support.hours, site_schedules)
+        self.inputs = (targets, config.support.hours, site_schedules, *sorted(team_targets.items()))
 
     def kind(self, customer: str, since_ms: int) -> TargetKind:
         return self._kind(get_customer_channel(customer), self.get_site(customer), since_ms)

@@ -39,6 +39,7 @@ OMITTED = {
         "case_version",
         "entries",
         "waited_since",
+        "team_source",
         "labels",
         "is_topic_ended",
         "snoozed_at",
