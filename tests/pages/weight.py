@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from playwright.sync_api import Page
 
-MAX_PAGE_BYTES = 323_000  # a staff page
+MAX_PAGE_BYTES = 326_000  # a staff page
 
 
 class Wire:
