@@ -163,7 +163,7 @@ DATASETS = (
         "waits",
         models.EndedWaitTable,
         {
-            **same_names("conversation", "site", "agent", "reason"),
+            **same_names("conversation", "site", "agent", "reason", "team"),
             "since": ("since", iso_time),
             "endedAt": ("ended_at", iso_time),
         },

@@ -10,10 +10,11 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.config import Config
+from zmqchat.config.field_rules import Fields
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.own_addresses import OwnAddresses, to_stored
-from zmqchat.features.email.intake import away_reply, originals, rules, staff_mail
+from zmqchat.features.email.intake import away_reply, originals, rules, sender_fields, staff_mail
 from zmqchat.features.email.intake.arrival import Arrival
 from zmqchat.features.email.intake.content import Content, has_quote
 from zmqchat.features.email.intake.lookup import find_place, hash_id
@@ -110,7 +111,8 @@ def commit(
         customer = _lock_customer(transactions, now_ms, placement)
         if content.repeated and content.uploader != customer:  # seqs of another conversation
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
-        drafts = _make_drafts(config, arrival, placement, content, customer)
+        fields = sender_fields.read(database, config, arrival, placement, customer)
+        drafts = _make_drafts(config, arrival, placement, content, customer, fields=fields)
         if placement.answer:
             stored, recorded = staff_mail.add_answer(
                 store, now_ms, arrival.mail, placement.answer, placement.route, drafts
@@ -155,13 +157,19 @@ def commit(
 
 
 def _make_drafts(
-    config: Config, arrival: Arrival, placement: Placement, content: Content, customer: str
+    config: Config,
+    arrival: Arrival,
+    placement: Placement,
+    content: Content,
+    customer: str,
+    *,
+    fields: Fields | None,
 ) -> list[Draft]:
     incoming = Incoming(
         EMAIL_CHANNEL, arrival.mail.identity, customer, content.parts, placement.team
     )
     drafts = incoming.to_drafts(config.support.account)
-    drafts[0] = replace(drafts[0], first_message=arrival.to_first_message())
+    drafts[0] = replace(drafts[0], first_message=arrival.to_first_message()._replace(fields=fields))
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
     return drafts

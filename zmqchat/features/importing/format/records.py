@@ -120,6 +120,7 @@ class Wait(Record, kw_only=True):
     site: str = ""
     agent: str | None = None
     reason: str | None = None
+    team: str | None = None  # when it ended
 
 
 class Topic(Record, kw_only=True):

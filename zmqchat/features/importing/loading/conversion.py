@@ -141,7 +141,8 @@ class Converter:
         ended_at = self._staged.to_ms(record.ended_at)
         agent = None if record.agent is None else self.author(record.agent).name
         reason = record.reason if record.reason in _WAIT_ENDS else None
-        return WaitRow(clean_name(record.site), since, max(since, ended_at), agent, reason)
+        site, team = clean_name(record.site), team_id(record.team) or None
+        return WaitRow(site, since, max(since, ended_at), agent, reason, team)
 
     def _shown_name(self, author: Agent, given: str | None) -> str | None:
         if author.is_erased or given in (None, author.display_name):

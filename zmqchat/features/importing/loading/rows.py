@@ -98,6 +98,7 @@ class WaitRow(NamedTuple):
     ended_at: int
     agent: str | None
     reason: str | None
+    team: str | None = None
 
 
 class Attachment(NamedTuple):
