@@ -120,7 +120,10 @@ async def settle(here, desks):
 
 
 async def list_rows(here, user, query="limit=1000"):
-    heads = await call(here, user, f"/api/conversations?{query}")
+    heads = page = await call(here, user, f"/api/conversations?{query}")
+    while page:  # a page is also limited in bytes
+        rest = urlencode({"before": page[-1]["cursor"]})
+        heads += (page := await call(here, user, f"/api/conversations?{query}&{rest}"))
     return {
         one["conversation"]: [one["lastMessage"]["msg"], one["unread"], one["case"]]
         for one in heads
