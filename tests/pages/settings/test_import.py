@@ -192,7 +192,7 @@ def test_a_run_shows_its_progress_and_continues_without_a_stored_token(windows, 
     runs.advance(1, added=ImportCounts(messages=1, site_users=9, linked=3))
     runs.end(RunState.DONE)
     counts(page, "Users who get the history in their own chat", 9)
-    counts(page, "Users whose history is a linked conversation", 3)
+    counts(page, "Users with a linked history that only your team sees", 3)
     click(page, "Start the import")
     shows(page, "Importing your conversations")
 

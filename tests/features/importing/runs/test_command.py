@@ -92,8 +92,11 @@ def test_a_site_must_exist_and_the_preview_counts_its_users(tmp_path):
             editing.change(transactions, editor, CardId("site", "shop"), {"look.name": "Tents"}, {})
         assert "expected one of shop" in run("shpo", code=USAGE)
         output = run("shop", "--dry-run")
+        forgotten = run_import(tmp_path, *args[:-1], "--dry-run", **run.keywords)
     assert " 2 site users, with the history in their own chat\n" in output
-    assert " 1 site user, with the history in a linked conversation\n" in output
+    assert " 1 site user, with a linked history that only agents see\n" in output
+    assert "without --site" not in output
+    assert "contacts with a user id, who will never see" in forgotten
 
 
 def test_bad_input_is_one_line_that_names_the_file(folder):

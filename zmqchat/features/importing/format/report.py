@@ -46,6 +46,7 @@ class Caution(enum.StrEnum):
     UNANSWERED = "unanswered"
     INVALID_USER_ID = "invalid_user_id"
     OTHER_USER = "other_user"
+    NO_SITE = "no_site"
 
 
 DESCRIPTIONS: dict[str, str] = {
@@ -73,6 +74,7 @@ DESCRIPTIONS: dict[str, str] = {
     Caution.UNANSWERED: "unanswered threads that are closed, since they are older than 14 days",
     Caution.INVALID_USER_ID: "contacts that become visitors, since their user id is not valid here",
     Caution.OTHER_USER: "contacts whose earlier history stays with another user, or stays unlinked",
+    Caution.NO_SITE: "contacts with a user id, who will never see this history without --site",
 }
 
 

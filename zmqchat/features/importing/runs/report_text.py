@@ -43,7 +43,7 @@ def _describe_added(report: ImportReport) -> Iterator[str]:
     rows = (
         (added.customers, "customer", "customers", ""),
         (added.site_users, "site user", "site users", ", with the history in their own chat"),
-        (added.linked, "site user", "site users", ", with the history in a linked conversation"),
+        (added.linked, "site user", "site users", ", with a linked history that only agents see"),
         (added.topics, "conversation", "conversations", f", {added.open:,} open"),
         (added.messages, "message", "messages", period),
         (added.files, "file", "files", size),

@@ -108,7 +108,9 @@ class RemoteSource[L: Listed](Source):
                 continue
             first = next(self._listed.read(customer))
             account, details, user_id = self.read_contact(customer, first)
-            user = self._name_user(user_id)
+            user = to_site_user(self._site, str(user_id)) if self._site and _is_id(user_id) else ""
+            if _is_id(user_id) and not self._site:
+                self.report.warn(Caution.NO_SITE, customer)
             if self._site and not user and self._is_known(customer, known, ""):
                 self._pass_over()  # the next run asks again, since the contact may get an id
                 continue
@@ -152,11 +154,6 @@ class RemoteSource[L: Listed](Source):
         self.report.done += 1
         self.client.transport.on_tick()
 
-    def _name_user(self, user_id: object) -> str:
-        """Accept what a site's token accepts as ``sub``: a text or a whole number."""
-        is_id = isinstance(user_id, str | int) and not isinstance(user_id, bool) and user_id != ""
-        return to_site_user(self._site, str(user_id)) if self._site and is_id else ""
-
     def _add(self, conversation: dict[str, Any], seen: Spool[bool]) -> bool:
         """Return whether it is new: a list that changes can show a conversation twice."""
         place = f"conversation {conversation.get('id')}"
@@ -180,6 +177,11 @@ class RemoteSource[L: Listed](Source):
             with self.optional(), self.open_thread(customer, listed) as thread:
                 marks.append(_mark(listed))
                 yield thread
+
+
+def _is_id(value: object) -> bool:
+    """Accept what a site's token accepts as ``sub``: a text or a whole number."""
+    return isinstance(value, str | int) and not isinstance(value, bool) and value != ""
 
 
 def _with_site(mark: str, site: str) -> str:
