@@ -152,6 +152,16 @@ async def test_a_team_that_a_person_chose_stays(db, lost):
         assert teams == ["support", "bills", "bills", None, "vip"]
 
 
+async def test_thanks_that_reopen_a_case_move_nobody(db):
+    async with open_desk(db) as desk:
+        before = await desk.say("u")
+        await desk.store.write(cases.act, "u", Close(ANNA, seq=1))
+        await desk.say("u", "Does it work now?", agent="anna")
+        await desk.sign("u", Plan="Enterprise")
+        assert await desk.say("u", "Thanks!") == before
+        assert (await desk.store.read(case_entries.read_case, "u")).waiting_since
+
+
 async def test_nobody_leaves_a_restricted_team(db):
     async with open_desk(db, Routing(visibility="teams")) as desk:
         assert await desk.say("billed", "invoice") == "bills"

@@ -16,8 +16,9 @@ const WORDS = [
 const QUESTION = new RegExp(
   `\\?|(?:^|[^\u0621-\u0652])(?:${WORDS.join("|")})(?![\u0621-\u0652\u3089])`,
 );
+const URL_QUERY = /\?[A-Za-z0-9_.%-]{1,40}=/g; // its mark asks nothing
 
 /** @param {string} text */
 export function isQuestion(text) {
-  return QUESTION.test(foldSigns(text));
+  return QUESTION.test(foldSigns(text).replace(URL_QUERY, ""));
 }

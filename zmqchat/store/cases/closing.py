@@ -13,7 +13,7 @@ import peewee
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import case_history
+from zmqchat.store.cases import case_history, topics
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.cases.thanks import is_question, is_thanks, is_thanks_mail, may_be_thanks
@@ -63,6 +63,11 @@ def find_thanks(
     return {name for name in thanks_only if not _may_have_open_question(database, heads[name])}
 
 
+def stays_done_on_thanks(database: Database, customer: str) -> bool:
+    row = topics.find_conversation(database, customer)
+    return bool(row and row.is_done and not _may_have_open_question(database, row))
+
+
 def is_done_for_customer(database: Database, customer: str) -> bool:
     """Whether a case is closed. A visitor must not learn that an address's owner has replied."""
     entry = CaseEntryTable
@@ -81,7 +86,7 @@ def _is_closed_or_snoozed(head: HeadRow) -> bool:
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))
 
 
-def _may_have_open_question(database: Database, head: HeadRow) -> bool:
+def _may_have_open_question(database: Database, head: HeadRow | ConversationTable) -> bool:
     """Whether an agent may have asked a question, to which "OK, thanks" could be the answer."""
     entry, message = CaseEntryTable, MessageTable
     answers = message.select(message.msg).where(

@@ -26,6 +26,7 @@ _KANA_AND_HAN = r"\u3040-\u30ff\u3400-\u9fff"  # written without spaces: one tok
 _IGNORED = r"\s.,!¡:;)~^'\u2019\u2013\u2014\u060c、。〜\U0001f3fb-\U0001f3ff-"
 _TOKEN = re.compile(rf"[^\W{_KANA_AND_HAN}]+|[^{_IGNORED}]")
 _ARABIC_LETTER = r"[\u0621-\u0652]"  # or a vowel mark
+_URL_QUERY = re.compile(r"\?[A-Za-z0-9_.%-]{1,40}=")  # its mark asks nothing
 
 Phrase = tuple[str, ...]
 
@@ -47,7 +48,7 @@ def is_thanks_mail(client_id: str | None) -> bool:
 
 def is_question(text: str) -> bool:
     """Whether a text has a question mark or a question word. `pages/ui/question.js` is the same."""
-    return _question_pattern().search(fold_signs(text)) is not None
+    return _question_pattern().search(_URL_QUERY.sub("", fold_signs(text))) is not None
 
 
 def ends_with_question(text: str) -> bool:

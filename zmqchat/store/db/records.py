@@ -60,7 +60,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     generated: bool = False
     first_message: FirstMessage | None = None  # replaces ``msg`` for the teams' words and senders
     is_first_question: bool = False  # the teams' words apply, even after a messenger's greeting
-    start_done: bool = False  # for a notice: a conversation that it creates is done
+    start_done: bool = False  # for a notice or thanks: a conversation that it creates is done
     returning: Returning | None = None  # set if the author was erased, and may write again
 
 

@@ -93,7 +93,8 @@ async def _rebuild(
             texts[0] = texts[0].replace(thumb, f"👎 {label}")
     if not sent.is_reply:
         asked = (one for one in reversed(recent) if not one.agent and one.seq < answers[0].seq)
-        texts += [t("answer_mail.question"), *(_shorten(one.msg) for one in asked)]
+        # For a verified address, the link to unsubscribe is a line of its own.
+        texts += [t("mail.stop"), t("answer_mail.question"), *(_shorten(one.msg) for one in asked)]
     return "\n".join(texts)
 
 

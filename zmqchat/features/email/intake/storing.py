@@ -29,10 +29,10 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import separate_replies, wait_marks
+from zmqchat.store.cases import closing, separate_replies, wait_marks
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.cases import CaseUpdate
-from zmqchat.store.cases.thanks import THANKS_SUFFIX
+from zmqchat.store.cases.thanks import THANKS_SUFFIX, is_thanks_mail
 from zmqchat.store.channels import addresses, handovers, receipts, routes
 from zmqchat.store.channels.incoming import Incoming
 from zmqchat.store.database import Store
@@ -113,6 +113,8 @@ def commit(
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
         fields = sender_fields.read(database, config, arrival, placement, customer)
         drafts = _make_drafts(config, arrival, placement, content, customer, fields=fields)
+        if _thanks_for_closed_chat(database, config, placement, drafts[0]):
+            drafts[0] = replace(drafts[0], start_done=True)
         if placement.answer:
             stored, recorded = staff_mail.add_answer(
                 store, now_ms, arrival.mail, placement.answer, placement.route, drafts
@@ -173,6 +175,16 @@ def _make_drafts(
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
     return drafts
+
+
+def _thanks_for_closed_chat(
+    database: Database, config: Config, placement: Placement, draft: Draft
+) -> bool:
+    """Whether a reply that starts its own conversation would have left its chat done."""
+    if not (placement.continues_chat and placement.sent and is_thanks_mail(draft.client_id)):
+        return False
+    chat = placement.sent.customer
+    return config.desk.keep_done_on_thanks and closing.stays_done_on_thanks(database, chat)
 
 
 def _lock_customer(transactions: Transactions, now_ms: int, placement: Placement) -> str:
