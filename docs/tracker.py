@@ -1,6 +1,6 @@
 """An example that opens a GitHub issue for a bug's label, and notifies its reporters of the fix.
 
-    zmqchat token create tracker --scope send
+    zmqchat token create tracker --scope send --display-name "Acme Support"
     python docs/tracker.py listen 9003   # always: the webhook event `case`
     python docs/tracker.py notify        # every few minutes
 
@@ -93,18 +93,12 @@ def handle(event: dict[str, Any]) -> None:
 
 def notify(customer: str, label: int) -> bool:
     """Send the notice; return whether the customer still exists."""
-    # The client id makes a repeat after a crash harmless.
-    body = {"receiver": customer, "msg": NOTICE, "interim": True, "clientId": f"fixed-{label}"}
-    try:
-        call("messages", body=body)
-    except RefusalError as refusal:
-        if refusal.code in ("erased", "not_found"):
-            print(f"skipped {customer}: {refusal}")
-            return False
-        if refusal.code != "client_id_reused":  # she has it, with an earlier `NOTICE`
-            raise
-    print(f"notified {customer}")
-    return True
+    # With one client id, a person gets it once: from any conversation, and after a crash too.
+    body = {"clientId": f"fixed-{label}", "messages": [{"conversation": customer, "msg": NOTICE}]}
+    (result,) = call("notices", body=body)["data"]
+    skipped = result["skipped"]
+    print(f"skipped {customer}: {skipped}" if skipped else f"notified {customer}")
+    return bool(skipped != "not_found")
 
 
 def notify_reporters(label: int) -> Iterator[str]:

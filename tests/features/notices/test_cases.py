@@ -6,17 +6,20 @@ import contextlib
 import pytest
 
 from tests.features.notices.requests import TEXT, make_body, preview, send
+from tests.store.stores import draft, store_draft
 from tests.support.accounts import error_of
 from tests.support.shop import Shop
 from tests.web.teams import two_teams, write_to
 from zmqchat.features.alerts import unattended
 from zmqchat.features.notices.api import MAX_CONVERSATIONS
-from zmqchat.features.notices.recipients import Candidate, NoticeRecipient, Reach, choose
+from zmqchat.features.persons import graph
+from zmqchat.features.persons.graph import PairState
 from zmqchat.protocol.cases import ClosingReason
 from zmqchat.store.cases import case_entries, case_history, cases
 from zmqchat.store.cases.case_events import CloseInactive
 from zmqchat.store.cases.imported import woken_at
 from zmqchat.store.db.records import Revision
+from zmqchat.store.messages import authors
 from zmqchat.store.models import ConversationTable, fetch_rows
 
 
@@ -142,11 +145,30 @@ async def test_a_blank_takes_no_value_that_a_visitor_has_set(tmp_path):
         ]
 
 
-@pytest.mark.parametrize(("reach", "chosen"), [(Reach.CHAT, "shop:1"), (Reach.EMAIL, "history")])
-def test_a_users_own_chat_is_preferred_unless_it_reaches_her_less(reach, chosen):
-    both = [NoticeRecipient("history", reach=reach), NoticeRecipient("shop:1", reach=Reach.CHAT)]
-    found = choose([Candidate(one, {"history", "shop:1"}) for one in both])
-    assert [one.conversation for one in found if not one.skipped] == [chosen]
+async def test_a_linked_history_stands_for_its_user(tmp_path):
+    async with asked(tmp_path) as shop:
+
+        def link(transactions):
+            with transactions.write() as now_ms:
+                pair = ("shop:42", shop.ann)
+                graph.put(transactions.database, now_ms, pair, PairState.PROVEN, by_agent=True)
+
+        await shop.store.write(link)
+        assert await send(shop, [shop.ann]) == [2]  # she has no conversation of her own
+        await store_draft(shop.store, draft("shop:42", "The export fails."))
+        assert await send(shop, [shop.ann, "shop:42"], client_id="n2") == [2, "same_person"]
+        assert await send(shop, [shop.ann, "shop:42"], client_id="n2") == [2, "same_person"]
+        assert [len(await shop.stored_messages(one)) for one in (shop.ann, "shop:42")] == [2, 2]
+        await shop.act(shop.ann, "block")
+        assert await send(shop, ["shop:42"], client_id="n3") == ["blocked"]
+
+
+async def test_a_repeat_with_another_text_reaches_only_the_others(tmp_path):
+    async with asked(tmp_path) as shop:
+        await send(shop, [shop.ann], "Hi Ann")
+        assert await send(shop, [shop.ann, shop.ben], "Hi Annie") == [2, 2]
+        assert (await shop.stored_messages(shop.ann))[-1].msg == "Hi Ann"
+        assert not await shop.store.read(authors.has_person_answered, shop.ann)
 
 
 async def test_a_bad_request_sends_nothing(tmp_path):
@@ -157,7 +179,6 @@ async def test_a_bad_request_sends_nothing(tmp_path):
         for who, body, code in [
             ("ann", good, "forbidden"),
             ("audrey", good, "forbidden"),
-            ("faq", good, "bad_argument"),
             ("root", with_empty, "empty_message"),
             ("root", too_many, "bad_json"),
             ("root", make_body([shop.ann, shop.ann]), "bad_argument"),

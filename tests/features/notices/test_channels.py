@@ -11,6 +11,7 @@ from tests.support.mail_servers.accounts import text_of
 from tests.support.messengers.whatsapp import MockWhatsApp
 from zmqchat.config import Mail
 from zmqchat.store.cases import case_entries
+from zmqchat.store.channels import routes
 from zmqchat.store.messages import customer_profile
 
 pytestmark = pytest.mark.long
@@ -71,6 +72,42 @@ async def test_a_chat_is_e_mailed_until_its_address_unsubscribes(tmp_path, mail_
         names = [chat, shop.customer]
         assert await preview(shop, names, clientId="n2") == ["chat", "unsubscribed"]
         assert await send(shop, names, client_id="n2") == [4, "unsubscribed"]
+
+
+@pytest.mark.parametrize(
+    ("is_verified", "text", "waits"),
+    [(True, TEXT, False), (False, TEXT, False), (False, "Shall we refund you?", True)],
+)
+async def test_a_chat_customer_thanks_by_e_mail(tmp_path, mail_servers, is_verified, text, waits):
+    async with open_shop(tmp_path, mail_servers, {"mail": Mail(after_s=0)}) as shop:
+        await ask_in_chat(shop, shop.ann.address)
+        await inbox(shop.ann)
+        if is_verified:
+            key = customer_profile.entered_address_key(shop.store.name_hash, shop.ann.address)
+            assert await shop.store.write(customer_profile.verify_email, shop.customer, key)
+        await shop.mark_done()
+        await send(shop, [shop.customer], text)
+        notice = (await inbox(shop.ann, 2))[1]
+        await shop.receive(shop.ann.compose_reply(notice, "Thanks!"))
+        assert bool(await shop.call("/api/conversations?list=waiting")) == waits
+        await shop.receive(shop.ann.compose_reply(notice, "It still fails."))
+        assert len(await shop.call("/api/conversations?list=waiting")) == 1
+
+
+async def test_a_bot_does_not_write_to_a_program(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        person = shop.customer
+        assert await send(shop, [person], who="faq") == [2]
+
+        def mark_automated(transactions):
+            database = transactions.database
+            with transactions.write() as now_ms:
+                route = routes.find_current(database, person).route
+                routes.add(database, now_ms, person, 2, replace(route, is_automated=True))
+
+        await shop.store.write(mark_automated)
+        assert await send(shop, [person], client_id="n2", who="faq") == ["channel_off"]
 
 
 async def test_one_person_gets_one_message_also_over_several_requests(tmp_path, mail_servers):

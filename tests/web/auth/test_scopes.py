@@ -171,6 +171,7 @@ def list_writes(mail, chat):
     """Return paths, bodies and statuses. Some repeat the ids that the token's owner has used."""
     case = f"/api/conversations/{mail}"
     new_mail = {"mailbox": SUPPORT.id, "to": EVE, "subject": "Hi", "msg": "Hi", "clientId": "m"}
+    notice = {"conversation": chat, "msg": "Hi"}
     lists = ("me", "labels", "team", "teams", "workload", "mailboxes")
     return [
         *((f"/api/{name}", None, 200) for name in lists),
@@ -186,6 +187,7 @@ def list_writes(mail, chat):
         ("/api/drafts/old", make_draft(mail, "Hi"), 200),
         ("/api/drafts/new", make_draft(mail, "Hi"), 200),
         ("/api/messages", {"receiver": chat, "msg": "Hi", "clientId": "old"}, 409),
+        ("/api/notices", {"clientId": "old", "messages": [notice]}, 409),
         ("/api/messages/scheduled/old", {"act": "deliver"}, 200),
         ("/api/messages/scheduled/later", {"act": "deliver"}, 200),
         (f"/api/conversations/{chat}/messages/2", {"act": "withdraw"}, 403),
@@ -197,6 +199,7 @@ def list_writes(mail, chat):
         (f"/api/conversations/{chat}/messages/3", {"act": "withdraw"}, 200),
         ("/api/letters", {"conversation": mail, "msg": "Hi", "clientId": "letter"}, 200),
         ("/api/mails", new_mail, 200),
+        ("/api/notices", {"clientId": "notice", "messages": [notice]}, 200),
         (f"/api/files/{chat}", {}, 200),
         (f"/api/customers/{chat}", {}, 200),
         (f"/api/customers/{chat}", {"fields": {"Plan": "pro"}}, 200),

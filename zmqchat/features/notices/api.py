@@ -11,16 +11,18 @@ from collections.abc import Sequence
 from typing import Annotated
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqchat.chat.messages.delivery import make_draft
-from zmqchat.errors import InvalidField, NotApplicable
+from zmqchat.errors import InvalidField
 from zmqchat.features.notices import recipients, sending
 from zmqchat.features.notices.recipients import Notice, NoticeRecipient, SkipReason
-from zmqchat.protocol.client_events import Role, Send
+from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.customer_profile import MAX_FIELDS
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.visibility import write_denied_error
@@ -69,8 +71,6 @@ class NoticeHandler(ApiHandler):
     def check_notice(self, client_id: str, blanks: Sequence[str] = ()) -> Notice:
         if self.viewer.auditor:
             raise write_denied_error(self.viewer, None)
-        if self.caller.role is Role.BOT:
-            raise NotApplicable("bot", "a bot sends its notices with `interim`, in /api/messages")
         if check_name(client_id, "clientId").startswith(TEMPLATE_PREFIX):
             raise InvalidField("clientId", f"must not start with {TEMPLATE_PREFIX!r}")
         return Notice(self.viewer, self.caller.user, client_id, blanks)
@@ -93,6 +93,7 @@ class NoticePreviewHandler(NoticeHandler):
         "List who would get a notice, and who would be skipped",
         request=NoticePreviewRequest,
         response=list[NoticeRecipient],
+        scope=Scope.READ,
         read_only=True,
         max_body=MAX_MESSAGE_BODY_BYTES,
     )
@@ -112,6 +113,7 @@ class NoticesHandler(NoticeHandler):
         "Send a notice to many customers",
         request=NewNotice,
         response=list[NoticeResult],
+        scope=Scope.SEND,
         urgency=Urgency.ACTION,
         max_body=MAX_MESSAGE_BODY_BYTES,
     )
@@ -119,7 +121,7 @@ class NoticesHandler(NoticeHandler):
         """Each message is `interim`, goes to nobody in Cc, and leaves its case as it is.
 
         A person gets one message per `clientId`, so repeat the request after any failure.
-        Bots [send notices](../developers/rest-api.md#send-a-notice) one by one instead.
+        The results are in the order of the messages; see [the rules](inbox-rules.md#write-to-all).
         """
         body, services = self.parse_body(NewNotice), self.services
         notice = self.check_notice(body.client_id)
@@ -130,7 +132,7 @@ class NoticesHandler(NoticeHandler):
             [
                 NoticeResult(one.conversation, skipped=one.skipped)
                 if one.skipped
-                else await self._send(notice, draft)
+                else await self._send(notice, draft, one.conversation)
                 for one, draft in zip(chosen, drafts, strict=True)
             ]
         )
@@ -141,10 +143,12 @@ class NoticesHandler(NoticeHandler):
         send = Send(message.msg, caller.user, name, client_id, formatted=message.formatted)
         return make_draft(validate_send(send, limits.message_bytes), caller)
 
-    async def _send(self, notice: Notice, draft: Draft) -> NoticeResult:
-        store, name = self.services.store, draft.conversation
+    async def _send(self, notice: Notice, draft: Draft, name: str) -> NoticeResult:
+        store, draft = self.services.store, replace(draft, conversation=name, receiver=name)
         stored = await store.write(sending.send, store, notice, draft)
         if isinstance(stored, SkipReason):
             return NoticeResult(name, skipped=stored)
+        if isinstance(stored, int):
+            return NoticeResult(name, stored)
         self.services.chat.delivery.publish([stored])
         return NoticeResult(name, stored.message.seq)

@@ -7,8 +7,10 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqchat.features.customer_records import queries as records
+from zmqchat.features.persons import graph
 from zmqchat.features.privacy import ownership
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.cases import ClosingReason, ReferenceReason
@@ -23,7 +25,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.visibility import Viewer, may_see
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 
 
@@ -55,7 +57,7 @@ class SkipReason(enum.StrEnum):
 class NoticeRecipient(msgspec.Struct, frozen=True, rename="camel"):
     """A selected conversation. It has either `reach` or `skipped`."""
 
-    conversation: str
+    conversation: str  # for a site user's imported history, her own
     display_name: str = ""
     addresses: tuple[str, ...] = ()  # on its channel; `displayName` may only repeat one
     values: dict[str, str] = {}  # of the blanks
@@ -84,24 +86,27 @@ _CLOSINGS: Mapping[str | None, SkipReason] = {
     ClosingReason.SPAM: SkipReason.SPAM,
     ClosingReason.DUPLICATE: SkipReason.DUPLICATE,
 }
-_OBSTACLES: Mapping[FailureReason | None, SkipReason] = {
+OBSTACLES: Mapping[FailureReason | None, SkipReason] = {
     FailureReason.BLOCKED: SkipReason.BLOCKED,
     FailureReason.NO_RECIPIENT: SkipReason.NO_RECIPIENT,
+    FailureReason.AUTOMATIC_OFF: SkipReason.CHANNEL_OFF,  # only for bots
     FailureReason.WINDOW_CLOSED: SkipReason.WINDOW_CLOSED,
     FailureReason.QUOTA_USED: SkipReason.QUOTA_USED,
 }
 
 
 def read_candidate(database: Database, outbound: Outbound, notice: Notice, name: str) -> Candidate:
-    row = topics.find_conversation(database, name)
-    if row is None or not row.last_seq or not may_see(notice.viewer, row.team, row.assignee):
+    if (row := _find_target(database, notice.viewer, name)) is None:
         return Candidate(NoticeRecipient(name, skipped=SkipReason.NOT_FOUND))
+    name = row.customer
     owners = (name, *ownership.find(database, [name]).proven)
     same_person = {one for owner in owners for one in contacts.list_all(database, owner)}
     notified = list_notified(database, notice, same_person)
     channel = outbound.channels.read_outlook(database, name, ())
     values = _read_values(database, name, notice.blanks)
     skipped = find_case_obstacle(database, row) or _find_channel_obstacle(database, channel)
+    if skipped is None and any(_is_blocked(database, owner) for owner in owners[1:]):
+        skipped = SkipReason.BLOCKED
     if skipped is None and len(values) < len(set(notice.blanks)):
         skipped = SkipReason.MISSING_VALUE
     if name in notified:  # the request is repeated, and this notice may have used up a quota
@@ -117,38 +122,56 @@ def read_candidate(database: Database, outbound: Outbound, notice: Notice, name:
     return Candidate(recipient, same_person, notified)
 
 
+def _find_target(database: Database, viewer: Viewer, name: str) -> ConversationTable | None:
+    """An imported history stands for its user's own conversation: she cannot open the history."""
+    row = topics.find_conversation(database, name)
+    if row is None or not row.last_seq or not may_see(viewer, row.team, row.assignee):
+        return None
+    users = () if is_site_user(name) else sorted(graph.find_proven(database, name))
+    own = (user for user in users if is_site_user(user) and conversations.last_seq(database, user))
+    return next((_find_target(database, viewer, user) for user in own), row)
+
+
 def choose(candidates: Sequence[Candidate]) -> list[NoticeRecipient]:
     """Leave one conversation per person: the first, unless another one reaches her better."""
+    result = [one.recipient for one in candidates]
+    taken = {name for one in candidates for name in one.notified}
     covered = {name for one in candidates if one.notified for name in one.same_person}
-    chosen = {name for one in candidates for name in one.notified}
-    for recipient, same_person, _ in sorted(candidates, key=_rank):
-        is_covered = recipient.conversation in covered or not chosen.isdisjoint(same_person)
-        if not (recipient.skipped or is_covered):
-            chosen.add(recipient.conversation)
+    chosen: set[str] = set()
+    for index in sorted(range(len(result)), key=lambda index: result[index].reach is Reach.CHAT):
+        recipient, same_person, notified = candidates[index]
+        if recipient.skipped:
+            continue
+        name = recipient.conversation
+        is_free = name not in covered and taken.isdisjoint(same_person)
+        if is_free or (name in notified and name not in chosen):
+            chosen.add(name)
+            taken.add(name)
             covered.update(same_person)
-    return [
-        one
-        if one.skipped or one.conversation in chosen
-        else msgspec.structs.replace(one, reach=None, skipped=SkipReason.SAME_PERSON)
-        for one, _, _ in candidates
-    ]
+        else:
+            result[index] = replace(recipient, reach=None, skipped=SkipReason.SAME_PERSON)
+    return result
 
 
-def _rank(candidate: Candidate) -> tuple[bool, bool]:
-    """A signed-in user reads her own chat, but not the imported history that is linked to it."""
-    recipient = candidate.recipient
-    return recipient.reach is Reach.CHAT, not is_site_user(recipient.conversation)
-
-
-def list_notified(database: Database, notice: Notice, names: Collection[str]) -> set[str]:
+def list_notified(database: Database, notice: Notice, names: Collection[str]) -> dict[str, int]:
+    """Return the seq of the notice in those conversations that have it."""
     message = MessageTable
-    query = message.select(ConversationTable.customer).join(ConversationTable)
-    query = query.where(message.client_id == notice.client_id, message.author == notice.author)
+    query = message.select(ConversationTable.customer, message.seq).join(ConversationTable)
+    query = query.where(
+        message.client_id == notice.client_id,
+        message.author == notice.author,
+        message.is_agent_notice,
+    )
     return {
-        name
+        name: seq
         for batch in batched(names)
-        for (name,) in fetch_rows(database, query.where(ConversationTable.customer.in_(batch)))
+        for name, seq in fetch_rows(database, query.where(ConversationTable.customer.in_(batch)))
     }
+
+
+def _is_blocked(database: Database, name: str) -> bool:
+    account = accounts.find(database, name)
+    return account is not None and account.disabled
 
 
 def find_case_obstacle(database: Database, row: ConversationTable) -> SkipReason | None:
@@ -156,7 +179,7 @@ def find_case_obstacle(database: Database, row: ConversationTable) -> SkipReason
     closing = cases.find_rating_or_closing(database, name) if row.is_done else None
     if closing and closing.reason in _CLOSINGS:
         return _CLOSINGS[closing.reason]
-    if (account := accounts.find(database, name)) and account.disabled:
+    if _is_blocked(database, name):
         return SkipReason.BLOCKED
     is_forward = references.has_reason(ReferenceReason.FORWARDED_FROM)
     return SkipReason.FORWARD if case_entries.read_entries(database, name, is_forward, 1) else None
@@ -167,7 +190,7 @@ def _find_channel_obstacle(database: Database, channel: ChannelOutlook | None) -
         return None
     if channel.status is ChannelStatus.OFF:
         return SkipReason.CHANNEL_OFF
-    if reason := _OBSTACLES.get(channel.obstacle):
+    if reason := OBSTACLES.get(channel.obstacle):
         return reason
     return SkipReason.UNSUBSCRIBED if is_unsubscribed(database, channel.to) else None
 

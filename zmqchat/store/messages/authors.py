@@ -23,6 +23,8 @@ def has_person_answered(
         message.author.not_in([customer, SYSTEM_AUTHOR.account]),
         fn.COALESCE(is_bot, 0) == 0,
     )
-    if among_seqs is not None:
+    if among_seqs is None:  # nobody has read each conversation that got a notice to many
+        query = query.where(~message.is_agent_notice)
+    else:
         query = query.where(message.seq.in_(list(among_seqs)))
     return bool(query.exists(database))
