@@ -139,6 +139,8 @@ class SettingsCardHandler(CardsHandler):
     async def post(self, section: str, item: str) -> None:
         """Creates the site, mailbox, webhook, group chat or team if needed. `null` resets a value.
 
+        Name a nested value by its path, as in `{"changes": {"targets.chat_s": 900}}`.
+
         The sections `site`, `mailbox`, `messenger`, `webhook`, `group_chat` and
         `team` take a name or id as `item`. The others take `-`: `alerts`, `assist`, `auth`, `desk`,
         `files`, `mail`, `masking`, `orders`, `read_log`, `retention`, `routing`, `sso`,
