@@ -113,9 +113,11 @@ export function storedEntry(message, view) {
   const { version = 0, withdrawn = false, buttons } = message;
   const author = message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view);
   const text = buttons ? withoutButtonLabels(message) : getCaption(message);
+  const isNotice = message.interim && message.agent !== null; // so its customer may still wait
+  const remark = side === desk ? isNotice && "notice.no_answer" : buttons && "address.automatic";
   return {
     key: String(message.seq),
-    author: buttons && side !== desk ? `${author} · ${t("address.automatic")}` : author,
+    author: remark ? `${author} · ${t(remark)}` : author,
     account: message.sender,
     picture: names.agentPicture(message.agent),
     isFromDesk: message.sender === desk,

@@ -48,8 +48,9 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     names = [f"v-{number:016x}" for number in range(COUNT)]
     mail = "v-email-0000000000000001"  # the shop has no mailbox
     with staff.transactions() as transactions:
-        waits = [StoredWait(one, since + n, since + n) for n, one in enumerate([*names, mail])]
+        waits = [StoredWait(one, since + n, since + n) for n, one in enumerate([*names[1:], mail])]
         store_waits(transactions, waits)
+    names[0] = windows.peers.customer(staff.urls[0], "Ada", "The export fails.").user
     held = queue.SimpleQueue()
 
     def hold(page):
@@ -57,9 +58,9 @@ def test_each_customer_gets_one_message(windows, start_cluster):
 
     page = staff.desk(windows, staff.hire("Anna"), prepare=hold).page
     expect(page.locator("#waiting-count")).to_have_text(str(COUNT + 1))
-    row(page, names[0]).press("Space")
+    row(page, names[1]).press("Space")
     page.locator("#bulk-all").click()
-    expect(page.locator("#bulk-count")).to_have_text(f"{COUNT + 1} selected")
+    expect(page.locator("#bulk-count")).to_have_text(f"{COUNT} selected")
     page.locator("#bulk-more").click()
     page.get_by_role("menuitem", name="Write to all").click()
     page.keyboard.type("Hi {first name}, it is fixed. {agent}")
@@ -69,6 +70,8 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     dialog = page.get_by_role("dialog", name="Write to all")
     dialog.get_by_role("button", name="Preview").dblclick()
     expect(dialog.locator("blockquote")).to_have_text("Hi, it is fixed. Anna")
+    expect(dialog.locator("dd").first).to_contain_text("Ada")
+    dialog.get_by_role("button", name="Include them").click()
     expect(dialog).to_contain_text(f"only in the chat: {COUNT}")
     expect(dialog.locator("dt")).to_have_text("Their channel cannot send")
     is_accessible(page)
@@ -93,6 +96,8 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     page.reload()
     page.unroute("**/api/notices")
     hears(page, f"Sent to {COUNT} customers. Skipped: 1")
-    assert read_stored(staff) == [(name, "Hi, it is fixed. Anna") for name in names]
+    texts = dict.fromkeys(names, "Hi, it is fixed. Anna") | {names[0]: "Hi Ada, it is fixed. Anna"}
+    assert read_stored(staff) == sorted(texts.items())
+    expect(page.locator(".message .author").last).to_contain_text("not an answer")
     expect(page.locator("#waiting-count")).to_have_text(str(COUNT + 1))
     page.wait_for_function("() => !JSON.stringify(localStorage).includes('it is fixed')")

@@ -5,7 +5,7 @@
  */
 
 import { renderFormatted } from "../../chat/formatting/render.js";
-import { usesAccounts } from "../../chat/session.js";
+import { names, usesAccounts } from "../../chat/session.js";
 import { toWellFormed } from "../../client/protocol.js";
 import { rethrowUnexpected } from "../../client/rest.js";
 import { MAX_MESSAGE_BYTES } from "../../compose/limits.js";
@@ -22,11 +22,11 @@ import { countBytes, listBlanks, MAX_CONVERSATIONS, makeMessage } from "./texts.
 /**
  * @param {import("./sender.js").NoticeSender} sender
  * @param {string[]} conversations
- * @param {string[]} liveNames the customers whom "Select all" has left out
+ * @param {string[]} omitted the running chats, which "Select all" has left out
  * @param {() => void} onSent
  */
-export function openNoticeDialog(sender, conversations, liveNames, onSent) {
-  if (conversations.length > MAX_CONVERSATIONS) {
+export function openNoticeDialog(sender, conversations, omitted, onSent) {
+  if (conversations.length + omitted.length > MAX_CONVERSATIONS) {
     showError(t("notice.too_many", { most: MAX_CONVERSATIONS }));
     return;
   }
@@ -42,6 +42,7 @@ export function openNoticeDialog(sender, conversations, liveNames, onSent) {
   problem.setAttribute("role", "alert");
   const [back, next] = [make("button", "light"), make("button")];
   const title = make("h2", "", t("notice.title").replace(/…$/, ""));
+  const include = make("button", "light", t("notice.include"));
   const answers = make("div", "answers", back, next);
   const dialog = make("dialog", "edit-dialog", title, writing, review, problem, answers);
   dialog.id = "notice-dialog";
@@ -49,6 +50,7 @@ export function openNoticeDialog(sender, conversations, liveNames, onSent) {
 
   /** @type {import("./sender.js").PendingNotice | null} null while the agent writes */
   let reviewed = null;
+  let hasIncluded = false;
   /** @param {import("./sender.js").PendingNotice | null} notice */
   const show = (notice) => {
     reviewed = notice;
@@ -63,7 +65,9 @@ export function openNoticeDialog(sender, conversations, liveNames, onSent) {
     const [msg, { agent }] = [toWellFormed(field.value).trimEnd(), sender];
     if (msg === "") return field.focus();
     const clientId = sender.chooseId(msg);
-    const load = () => sender.preview(clientId, conversations, listBlanks(msg));
+    const left = hasIncluded ? [] : omitted;
+    const chosen = hasIncluded ? [...conversations, ...omitted] : conversations;
+    const load = () => sender.preview(clientId, chosen, listBlanks(msg));
     const all = await whileSaving(dialog, load, [next]);
     if (!all) return; // an earlier press is still loading it
     const reached = all.filter(({ skipped }) => !skipped);
@@ -71,9 +75,16 @@ export function openNoticeDialog(sender, conversations, liveNames, onSent) {
     const messages = addressees.map((one) => makeMessage(msg, agent, one));
     if (messages.some((one) => countBytes(one.msg) > MAX_MESSAGE_BYTES))
       return setText(problem, t("notice.failed", { reason: t("refused.message_too_large") }));
-    review.replaceChildren(...makeExample(reached[0], messages[0]), ...makeLists(all, liveNames));
-    show({ clientId, msg, agent, addressees, skippedCount: all.length - reached.length });
+    const example = makeExample(reached[0], messages[0]);
+    review.replaceChildren(...example, ...makeLists(all, left, include));
+    const skippedCount = all.length + left.length - reached.length;
+    show({ clientId, msg, agent, addressees, skippedCount });
   };
+  const preview = () =>
+    loadPreview().catch((error) => {
+      rethrowUnexpected(error);
+      setText(problem, describeError(error));
+    });
 
   back.addEventListener(
     "click",
@@ -88,10 +99,11 @@ export function openNoticeDialog(sender, conversations, liveNames, onSent) {
       onSent();
       return;
     }
-    await loadPreview().catch((error) => {
-      rethrowUnexpected(error);
-      setText(problem, describeError(error));
-    });
+    await preview();
+  });
+  include.addEventListener("click", () => {
+    hasIncluded = true;
+    preview();
   });
   dialog.addEventListener("keydown", (event) => event.stopPropagation()); // no page shortcuts
   openDialog(dialog);
@@ -123,9 +135,11 @@ function makeExample(recipient, message) {
 
 /**
  * @param {Recipient[]} all
- * @param {string[]} liveNames
+ * @param {string[]} omitted
+ * @param {HTMLElement} include the button that adds them
  */
-function makeLists(all, liveNames) {
+function makeLists(all, omitted, include) {
+  const liveNames = omitted.map((name) => names.get(name));
   /** @type {Map<import("../../ui/i18n.js").Key, string[]>} */
   const skipped = new Map(liveNames.length > 0 ? [["notice.skip.live", liveNames]] : []);
   const chatOnly = [];
@@ -135,13 +149,13 @@ function makeLists(all, liveNames) {
     if (key) skipped.set(key, [...(skipped.get(key) ?? []), name]);
     else if (reach === "chat") chatOnly.push(name);
   }
-  const join = (/** @type {string[]} */ names) => formatList(names.map(isolate));
+  const join = (/** @type {string[]} */ customers) => formatList(customers.map(isolate));
   const parts = [];
   if (skipped.size > 0) {
     const count = [...skipped.values()].flat().length;
-    const rows = [...skipped].flatMap(([key, names]) => [
+    const rows = [...skipped].flatMap(([key, customers]) => [
       make("dt", "", t(key)),
-      make("dd", "", join(names)),
+      make("dd", "", join(customers), key === "notice.skip.live" ? make("p", "", include) : ""),
     ]);
     parts.push(make("h3", "", t("notice.not_sent_to", { count })), make("dl", "", ...rows));
   }
