@@ -18,6 +18,7 @@
  * @property {import("./attachment.js").FileSource} files
  * @property {(seq: number) => Message | undefined} findQuoted
  * @property {number} otherReadSeq seq up to which the other side has read
+ * @property {import("../ui/i18n.js").Key} [noticeRemark] follows a notice's author, only at the desk
  *
  * @typedef {object} Entry A message in the thread, stored or unsent.
  * @property {string} key
@@ -114,7 +115,7 @@ export function storedEntry(message, view) {
   const author = message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view);
   const text = buttons ? withoutButtonLabels(message) : getCaption(message);
   const isNotice = message.interim && message.agent !== null; // so its customer may still wait
-  const remark = side === desk ? isNotice && "notice.no_answer" : buttons && "address.automatic";
+  const remark = side === desk ? isNotice && view.noticeRemark : buttons && "address.automatic";
   return {
     key: String(message.seq),
     author: remark ? `${author} · ${t(remark)}` : author,

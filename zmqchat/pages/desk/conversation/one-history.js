@@ -32,6 +32,7 @@ let references = new References("", followLinks);
 let absenceNotes = new AbsenceNotes("", renderThread);
 
 export function activateOneHistory() {
+  Object.assign(chat.view, { noticeRemark: "notice.no_answer" });
   chat.hooks = {
     arrange,
     getReplyRoute: takeReplyRoute,

@@ -19,6 +19,21 @@ import { getCustomerChannel } from "../conversation/channels.js";
 import { ownName } from "../writing/placeholders.js";
 import { countBytes, listBlanks, MAX_CONVERSATIONS, makeMessage } from "./texts.js";
 
+const SKIP_TEXTS = /** @type {const} */ ({
+  not_found: "notice.skip_not_found",
+  blocked: "notice.skip_blocked",
+  spam: "notice.skip_spam",
+  duplicate: "notice.skip_duplicate",
+  forward: "notice.skip_forward",
+  same_person: "notice.skip_same_person",
+  unsubscribed: "notice.skip_unsubscribed",
+  missing_value: "notice.skip_missing_value",
+  no_recipient: "notice.skip_no_recipient",
+  channel_off: "notice.skip_channel_off",
+  window_closed: "notice.skip_window_closed",
+  quota_used: "notice.skip_quota_used",
+});
+
 /**
  * @param {import("./sender.js").NoticeSender} sender
  * @param {string[]} conversations
@@ -141,11 +156,11 @@ function makeExample(recipient, message) {
 function makeLists(all, omitted, include) {
   const liveNames = omitted.map((name) => names.get(name));
   /** @type {Map<import("../../ui/i18n.js").Key, string[]>} */
-  const skipped = new Map(liveNames.length > 0 ? [["notice.skip.live", liveNames]] : []);
+  const skipped = new Map(liveNames.length > 0 ? [["notice.skip_live", liveNames]] : []);
   const chatOnly = [];
   for (const { conversation, displayName, reach, skipped: reason } of all) {
     const name = displayName || conversation;
-    const key = reason && /** @type {const} */ (`notice.skip.${reason}`);
+    const key = reason && SKIP_TEXTS[reason];
     if (key) skipped.set(key, [...(skipped.get(key) ?? []), name]);
     else if (reach === "chat") chatOnly.push(name);
   }
@@ -155,7 +170,7 @@ function makeLists(all, omitted, include) {
     const count = [...skipped.values()].flat().length;
     const rows = [...skipped].flatMap(([key, customers]) => [
       make("dt", "", t(key)),
-      make("dd", "", join(customers), key === "notice.skip.live" ? make("p", "", include) : ""),
+      make("dd", "", join(customers), key === "notice.skip_live" ? make("p", "", include) : ""),
     ]);
     parts.push(make("h3", "", t("notice.not_sent_to", { count })), make("dl", "", ...rows));
   }
