@@ -7,6 +7,7 @@ from tests.support.accounts import error_of
 from tests.web.teams import call, configure, request, start_conversation, two_teams
 from zmqchat.features.search import scope
 from zmqchat.protocol.customer_profile import CustomerAttributes
+from zmqchat.store.db import threads
 
 PATH = "/api/conversation-search"
 
@@ -65,6 +66,8 @@ async def test_auditors_search_by_post_and_are_logged(tmp_path):
 @pytest.mark.long
 async def test_limits_work_at_their_value_and_bad_input_is_named(tmp_path, db, monkeypatch):
     monkeypatch.setattr(scope, "FEW_ROWS", 0)  # so that all conditions are in one statement
+    # That takes seconds of CPU time, which a busy machine does not give to a low-priority thread.
+    monkeypatch.setattr(threads, "NICE", 0)
     words = " ".join(chr(0x4E00 + n) for n in range(50))
     filters = ["label:1", "status:open", *(f"-channel:c{n}" for n in range(88))]
     async with two_teams(tmp_path, database=db.url) as here:

@@ -100,7 +100,8 @@ def test_a_draft_is_retained_until_its_message_is_settled(
     assert kept(customer.page) == {}
 
     customer.box.fill("secret")
-    customer.forget()
+    with customer.page.expect_navigation():
+        customer.forget()
     expect(customer.name).to_be_visible()
     assert kept(customer.page) == {}
     assert "secret" not in customer.page.evaluate("JSON.stringify({...localStorage})")

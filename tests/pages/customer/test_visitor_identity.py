@@ -122,7 +122,8 @@ def test_cookie_restores_the_visitor_after_storage_is_cleared(visit: Visit) -> N
     customer.page.reload()
     customer.sees("remember me")
     expect(customer.page.get_by_text("You are Ida")).to_be_visible()
-    customer.forget()
+    with customer.page.expect_navigation():
+        customer.forget()
     expect(customer.page.locator(".message")).to_have_count(0)
     customer.page.evaluate("localStorage.clear()")
     customer.page.reload()

@@ -84,6 +84,7 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     page.get_by_role("dialog", name="1 rating").get_by_role("link", name="quick & kind").click()
     expect(log.get_by_text("quick & kind")).to_be_in_viewport()
 
+    customer.page.goto("about:blank")  # it would ask about its block, and log the refusal
     staff.execute("UPDATE user SET disabled_at = 1 WHERE display_name = 'Wim'")
     omitted = "Not counted, because blocked or spam: 1"
     expect(numbers(petra).locator("#said-period")).to_contain_text(omitted)
