@@ -43,7 +43,7 @@ def take_request(page, held):
 
 
 def test_each_customer_gets_one_message(windows, start_cluster):
-    staff = start_cluster(nodes=2)
+    staff = start_cluster(nodes=2, keep_ports=True)  # the page may come from the node that dies
     since = int(time.time() * 1000) - 60_000
     names = [f"v-{number:016x}" for number in range(COUNT)]
     mail = "v-email-0000000000000001"  # the shop has no mailbox
