@@ -84,6 +84,7 @@ class ReusableContext:
         idle_tabs = self._idle_tabs.values()
         if self._uses >= MAX_USES or any(map(Page.is_closed, idle_tabs)) or self._has_fake_clock():
             return False
+        self.context.unroute_all(behavior="ignoreErrors")  # any route turns the HTTP cache off
         for page in self.context.pages:
             if page not in idle_tabs:
                 page.close()
