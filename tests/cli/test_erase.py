@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
+import sqlite3
 from pathlib import Path
 
 from tests.cli.runner import Run
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import SUCCESS
 from zmqchat.config.sections.data import Masking
+from zmqchat.features.privacy.server_logs import SQLITE_IN_USE
 from zmqchat.store.accounts import accounts
+from zmqchat.store.db.dialects import sqlite
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile
 
@@ -30,3 +34,23 @@ def test_same_address_in_another_profile_is_reported(run: Run) -> None:
         "these rows were not changed; no other data remains for u1",
     ]
     assert run("erase", "--user", "u2", "--yes").out.endswith("\nno data remains for u2\n")
+
+
+def test_copies_that_a_reader_needs_are_reported_and_removed_later(run: Run, monkeypatch) -> None:
+    def has_copies():
+        return any(b"Zoe Park" in file.read_bytes() for file in Path().glob("chat.db*"))
+
+    monkeypatch.setattr(sqlite, "READER_WAIT_S", 0)
+    copy_template(Path("chat.db"))
+    Path("nodes.yaml").write_text(NODES)
+    with open_database("sqlite:///chat.db", masking=Masking()) as transactions:
+        accounts.save_customer(transactions, "u1", "Zoe Park")
+    with contextlib.closing(sqlite3.connect("chat.db")) as backup:
+        backup.execute("BEGIN")
+        backup.execute("SELECT COUNT(*) FROM user").fetchall()
+        erased = run("erase", "--user", "u1", "--yes")
+        assert (erased.code, erased.err) == (SUCCESS, [SQLITE_IN_USE])
+        assert has_copies()
+        backup.rollback()  # it stays connected, like a node
+        assert run("erase", "--user", "u1", "--verify").err == []
+        assert not has_copies()

@@ -23,6 +23,10 @@ CONFIRM = {"confirm": "erase"}
 ALONE = {"proven": [], "unproven": [], "addresses": [], "userProblem": None}
 
 
+def is_in_files(folder, text):
+    return any(text in file.read_bytes() for file in folder.glob("chat.db*"))
+
+
 async def erase(url, admin):
     while not data_of(await post(url, admin, CONFIRM))["done"]:
         pass
@@ -54,8 +58,10 @@ async def test_export_then_erasure(tmp_path: Path, monkeypatch) -> None:
         size = {"messages": 1, "files": 0, "conversations": 1}
         assert data_of(await ask(f"{url}/erasure", root)) == size | ALONE
 
+        assert is_in_files(tmp_path, b"my secret")
         for _ in range(2):
             await erase(f"{url}/erasure", root)
+        assert not is_in_files(tmp_path, b"my secret")
         await here.node.jobs.run("check for revoked sessions")
         await client.ended()
         entries = await noted(here)

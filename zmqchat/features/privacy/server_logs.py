@@ -1,4 +1,4 @@
-"""The logs of a database server, which keep copies of data that an erasure has deleted."""
+"""The logs of a database, which keep copies of data that an erasure has deleted."""
 
 from __future__ import annotations
 
@@ -6,6 +6,10 @@ import peewee
 
 from zmqchat.store.db.dialects.base import Database
 
+SQLITE_IN_USE = (
+    "a backup or another program is reading the database, so its files may keep erased text until"
+    " later writes replace it; to remove it sooner, run `zmqchat erase --user NAME --verify` later"
+)
 _LOGS = {  # by the variable that enables each
     "log_bin": "the binary log, until it expires or is purged",
     "wsrep_on": "each member's galera.cache, until later writes replace them",
