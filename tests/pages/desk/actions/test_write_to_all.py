@@ -24,6 +24,15 @@ HANG = """CREATE TRIGGER hang BEFORE INSERT ON message
     SELECT (WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x FROM n) SELECT SUM(x) FROM n);
     END"""
 
+READ_PENDING = "() => Object.entries(localStorage).find(([, text]) => text.includes('addressees'))"
+STORE_OLD = """([key, text]) => {
+    const pending = JSON.parse(text);
+    const { clientId, submittedAt } = pending.message;
+    const old = { clientId: "0".repeat(32), msg: "We are down.", submittedAt: submittedAt - 3.7e6 };
+    Object.assign(pending.message, old);
+    localStorage[key.replace(clientId, old.clientId)] = JSON.stringify(pending);
+}"""
+
 
 def read_stored(staff):
     with contextlib.closing(sqlite3.connect(staff.cluster.database)) as connection:
@@ -92,6 +101,7 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     wait_for_count(staff, 50)
 
     staff.cluster.start(victim)
+    pending = page.evaluate(READ_PENDING)
     page.on("dialog", lambda warning: warning.accept())
     page.reload()
     page.unroute("**/api/notices")
@@ -101,3 +111,12 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     expect(page.locator(".message .author").last).to_contain_text("not an answer")
     expect(page.locator("#waiting-count")).to_have_text(str(COUNT + 1))
     page.wait_for_function("() => !JSON.stringify(localStorage).includes('it is fixed')")
+
+    page.evaluate(STORE_OLD, pending)  # as if its tab had been closed over an hour ago
+    page.reload()
+    hears(page, "Not sent to all: sending was interrupted for over an hour.")
+    row(page, names[1]).press("Space")
+    page.locator("#bulk-more").click()
+    page.get_by_role("menuitem", name="Write to all").click()
+    expect(dialog.get_by_role("textbox")).to_have_value("We are down.")
+    assert read_stored(staff) == sorted(texts.items())

@@ -10,11 +10,13 @@
  * @property {string} agent
  * @property {import("./texts.js").Addressee[]} addressees
  * @property {number} skippedCount in the preview
+ *
+ * @typedef {PendingNotice & {submittedAt: number}} SubmittedNotice
  */
 
 import { names } from "../../chat/session.js";
 import { newClientId } from "../../client/client-id.js";
-import { Refused } from "../../client/rest.js";
+import { Refused, Unreachable } from "../../client/rest.js";
 import { Drafts, PANEL_PREFIXES } from "../../compose/drafts.js";
 import { pendingNoticePrefix } from "../../compose/pending-keys.js";
 import { isSignedOut, PendingTextStorage, PendingTexts } from "../../compose/pending-texts.js";
@@ -27,6 +29,7 @@ import { keepSending } from "../writing/pending-requests.js";
 import { makeMessage, toRequests } from "./texts.js";
 
 const DRAFT = ""; // there is one for all selections
+const MAX_DELAY_MS = 3_600_000; // after that, its author decides whether the text still holds
 const RESULT_MS = 30_000; // the agent may be looking elsewhere
 
 export class NoticeSender {
@@ -46,7 +49,7 @@ export class NoticeSender {
     const stored = new PendingTextStorage(user, browserStorage, pendingNoticePrefix);
     this.#pending = keepSending(
       new PendingTexts(stored, ({ message }, signal) =>
-        this.#send(/** @type {PendingNotice} */ (message), signal),
+        this.#send(/** @type {SubmittedNotice} */ (message), signal),
       ),
     );
   }
@@ -85,18 +88,20 @@ export class NoticeSender {
     return (await changes.send("/api/notices/preview", { body, repeat: "never" })).data;
   }
 
-  /** @param {PendingNotice} message */
-  submit(message) {
+  /** @param {PendingNotice} notice */
+  submit(notice) {
     this.draft = "";
+    const message = { ...notice, submittedAt: Date.now() };
     this.#pending.submit({ kind: "notice", conversation: DRAFT, message });
   }
 
   /**
-   * @param {PendingNotice} notice
+   * @param {SubmittedNotice} notice
    * @param {AbortSignal} signal
    */
   async #send(notice, signal) {
-    const { clientId, msg, agent, addressees, skippedCount } = notice;
+    const { clientId, msg, agent, addressees, skippedCount, submittedAt } = notice;
+    const isExpired = () => Date.now() > submittedAt + MAX_DELAY_MS;
     const progress = showToast("", "good", Infinity);
     /** @type {ApiSchemas["NoticeResult"][]} */
     const results = [];
@@ -107,15 +112,18 @@ export class NoticeSender {
           body: { clientId, messages },
           repeat: "until-done",
           signal,
+          isExpired,
         });
         results.push(...data);
       }
     } catch (error) {
-      if (error instanceof Refused && !isSignedOut(error)) {
+      const isLate = error instanceof Unreachable && !signal.aborted && isExpired();
+      if (isLate || (error instanceof Refused && !isSignedOut(error))) {
         notice.addressees = []; // the text is kept, but no erasure would reach these names
-        showError(t("notice.failed", { reason: describeError(error) }), RESULT_MS);
+        const reason = isLate ? t("notice.late") : describeError(error);
+        showError(t("notice.failed", { reason }), RESULT_MS);
       }
-      throw error;
+      throw isLate ? new Refused("the notice is too old", "expired") : error;
     } finally {
       progress.remove();
     }
