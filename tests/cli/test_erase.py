@@ -10,7 +10,6 @@ from tests.cli.runner import Run
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import SUCCESS
 from zmqchat.config.sections.data import Masking
-from zmqchat.features.privacy.server_logs import SQLITE_IN_USE
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects import sqlite
 from zmqchat.store.db.transactions import open_database
@@ -49,7 +48,9 @@ def test_copies_that_a_reader_needs_are_reported_and_removed_later(run: Run, mon
         backup.execute("BEGIN")
         backup.execute("SELECT COUNT(*) FROM user").fetchall()
         erased = run("erase", "--user", "u1", "--yes")
-        assert (erased.code, erased.err) == (SUCCESS, [SQLITE_IN_USE])
+        assert erased.code == SUCCESS
+        (warning,) = erased.err
+        assert "another program is reading" in warning
         assert has_copies()
         backup.rollback()  # it stays connected, like a node
         assert run("erase", "--user", "u1", "--verify").err == []

@@ -330,10 +330,9 @@ def _erase_all(transactions: Transactions, config: Config, names: list[str], add
 
 def _report_server_logs(transactions: Transactions) -> None:
     from zmqchat.features.privacy import server_logs
-    from zmqchat.store.db.dialects.sqlite import empty_log
 
-    if not empty_log(transactions.database):
-        echo(server_logs.SQLITE_IN_USE, err=True)
+    if warning := server_logs.empty_sqlite_log(transactions.database):
+        echo(warning, err=True)
     if logs := server_logs.list_enabled(transactions.database):
         echo("this covers the tables; the database server may keep copies in:", err=True)
         for description in logs:

@@ -21,7 +21,6 @@ from zmqchat.features.persons import graph
 from zmqchat.features.privacy import ownership, person_export, privacy, server_logs
 from zmqchat.features.privacy.ownership import Ownership
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.dialects.sqlite import empty_log
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions, open_database
 from zmqchat.store.declarations import FeatureData
@@ -190,8 +189,8 @@ class CustomerRequests:
                     raise
             if address:
                 privacy.erase_address(transactions, data, address, by=admin)
-            if not empty_log(database):
-                log.warning(server_logs.SQLITE_IN_USE)
+            if warning := server_logs.empty_sqlite_log(database):
+                log.warning("%s", warning)
 
     @contextlib.contextmanager
     def _open(self, name: str) -> Iterator[Transactions]:

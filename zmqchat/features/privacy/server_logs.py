@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import peewee
 
+from zmqchat.store.db.dialects import sqlite
 from zmqchat.store.db.dialects.base import Database
 
-SQLITE_IN_USE = (
-    "a backup or another program is reading the database, so its files may keep erased text until"
-    " later writes replace it; to remove it sooner, run `zmqchat erase --user NAME --verify` later"
-)
 _LOGS = {  # by the variable that enables each
     "log_bin": "the binary log, until it expires or is purged",
     "wsrep_on": "each member's galera.cache, until later writes replace them",
@@ -24,3 +21,14 @@ def list_enabled(database: Database) -> list[str]:
         return []
     variables = dict(database.execute_sql("SHOW GLOBAL VARIABLES"))
     return [text for name, text in _LOGS.items() if variables.get(name) == "ON"]
+
+
+def empty_sqlite_log(database: Database) -> str:
+    """Remove the copies that SQLite keeps; return a warning if some remain."""
+    is_sqlite = isinstance(database, peewee.SqliteDatabase)
+    if not (is_sqlite and (cause := sqlite.empty_log(database))):
+        return ""
+    return (
+        f"SQLite's files may keep erased text until later writes replace it ({cause});"
+        " to remove it sooner, run `zmqchat erase --user NAME --verify` later"
+    )
