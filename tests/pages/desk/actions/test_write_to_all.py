@@ -1,6 +1,7 @@
 """*Write to all*, while a node dies and the page reloads."""
 
 import contextlib
+import json
 import queue
 import sqlite3
 import time
@@ -25,6 +26,7 @@ HANG = """CREATE TRIGGER hang BEFORE INSERT ON message
     END"""
 
 READ_PENDING = "() => Object.entries(localStorage).find(([, text]) => text.includes('addressees'))"
+# As if its tab had been closed over an hour ago.
 STORE_OLD = """([key, text]) => {
     const pending = JSON.parse(text);
     const { clientId, submittedAt } = pending.message;
@@ -112,7 +114,7 @@ def test_each_customer_gets_one_message(windows, start_cluster):
     expect(page.locator("#waiting-count")).to_have_text(str(COUNT + 1))
     page.wait_for_function("() => !JSON.stringify(localStorage).includes('it is fixed')")
 
-    page.evaluate(STORE_OLD, pending)  # as if its tab had been closed over an hour ago
+    page.add_init_script(f"if (window === top) ({STORE_OLD})({json.dumps(pending)})")
     page.reload()
     hears(page, "Not sent to all: sending was interrupted for over an hour.")
     row(page, names[1]).press("Space")

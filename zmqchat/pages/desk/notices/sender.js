@@ -24,7 +24,7 @@ import { describeError } from "../../net/failures.js";
 import { browserStorage } from "../../ui/browser/storage.js";
 import { setText } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
-import { showError, showToast } from "../../ui/toasts.js";
+import { showToast } from "../../ui/toasts.js";
 import { keepSending } from "../writing/pending-requests.js";
 import { makeMessage, toRequests } from "./texts.js";
 
@@ -120,8 +120,7 @@ export class NoticeSender {
       const isLate = error instanceof Unreachable && !signal.aborted && isExpired();
       if (isLate || (error instanceof Refused && !isSignedOut(error))) {
         notice.addressees = []; // the text is kept, but no erasure would reach these names
-        const reason = isLate ? t("notice.late") : describeError(error);
-        showError(t("notice.failed", { reason }), RESULT_MS);
+        reportFailure(isLate ? t("notice.late") : describeError(error));
       }
       throw isLate ? new Refused("the notice is too old", "expired") : error;
     } finally {
@@ -145,4 +144,15 @@ function report(results, skippedCount) {
     skippedCount > 0 && t("notice.not_sent_to", { count: skippedCount }),
   ];
   showToast(parts.filter(Boolean).join(" "), "good", RESULT_MS);
+}
+
+/**
+ * The toast stays until the agent uses this tab, which may be hidden now.
+ * @param {string} reason
+ */
+function reportFailure(reason) {
+  const toast = showToast(t("notice.failed", { reason }), "bad", Infinity);
+  const removeLater = () => setTimeout(() => toast.remove(), RESULT_MS);
+  for (const type of ["pointerdown", "keydown"])
+    addEventListener(type, removeLater, { once: true, capture: true });
 }
