@@ -11,7 +11,7 @@ from tests.support.template_database import copy_template
 from zmqchat.cli.common import SUCCESS
 from zmqchat.config.sections.data import Masking
 from zmqchat.store.accounts import accounts
-from zmqchat.store.db.dialects import sqlite
+from zmqchat.store.db.dialects import sqlite_checkpoints
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile
 
@@ -39,7 +39,7 @@ def test_copies_that_a_reader_needs_are_reported_and_removed_later(run: Run, mon
     def has_copies():
         return any(b"Zoe Park" in file.read_bytes() for file in Path().glob("chat.db*"))
 
-    monkeypatch.setattr(sqlite, "READER_WAIT_S", 0)
+    monkeypatch.setattr(sqlite_checkpoints, "READER_WAIT_S", 0)
     copy_template(Path("chat.db"))
     Path("nodes.yaml").write_text(NODES)
     with open_database("sqlite:///chat.db", masking=Masking()) as transactions:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import peewee
 
-from zmqchat.store.db.dialects import sqlite
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.dialects.sqlite_checkpoints import empty_log
 
 _LOGS = {  # by the variable that enables each
     "log_bin": "the binary log, until it expires or is purged",
@@ -26,7 +26,7 @@ def list_enabled(database: Database) -> list[str]:
 def empty_sqlite_log(database: Database) -> str:
     """Remove the copies that SQLite keeps; return a warning if some remain."""
     is_sqlite = isinstance(database, peewee.SqliteDatabase)
-    if not (is_sqlite and (cause := sqlite.empty_log(database))):
+    if not (is_sqlite and (cause := empty_log(database))):
         return ""
     return (
         f"SQLite's files may keep erased text until later writes replace it ({cause});"

@@ -20,7 +20,7 @@ from zmqchat.features.email.reading.mail import Mail
 from zmqchat.store.database import Store
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.dialects.sqlite import bulk_mode
+from zmqchat.store.db.dialects.sqlite_checkpoints import bulk_mode
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import files
 from zmqchat.store.messages.file_reader import FileReader

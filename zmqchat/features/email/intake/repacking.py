@@ -13,7 +13,7 @@ from zmqchat.features.email.intake.originals import Chunks, MailRow
 from zmqchat.features.email.intake.queries import decode_envelope
 from zmqchat.store.db import bulk
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.dialects.sqlite import bulk_mode
+from zmqchat.store.db.dialects.sqlite_checkpoints import bulk_mode
 from zmqchat.store.db.transactions import ProgressCallback, Transactions
 from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.models import ConversationTable, FileTable, MessageTable, fetch_rows

@@ -41,7 +41,7 @@ from zmqchat.features.importing.loading.site_users import find_target
 from zmqchat.features.importing.loading.staging import StagedHistory
 from zmqchat.features.importing.loading.targets import find_customer
 from zmqchat.store.db import key_values
-from zmqchat.store.db.dialects.sqlite import bulk_mode
+from zmqchat.store.db.dialects.sqlite_checkpoints import bulk_mode
 from zmqchat.store.db.transactions import Transactions
 
 BATCH_ROWS = 300
