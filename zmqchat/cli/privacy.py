@@ -416,7 +416,7 @@ def purge(config: Config, days: int, files_only: bool, dry_run: bool, yes: bool)
     details of customers who have not returned.
     """
     from zmqchat.features.installed import DATA
-    from zmqchat.features.privacy import purge
+    from zmqchat.features.privacy import purge, server_logs
     from zmqchat.store.db.dialects import dialect_from_url
 
     with open_database(config) as transactions:
@@ -433,6 +433,8 @@ def purge(config: Config, days: int, files_only: bool, dry_run: bool, yes: bool)
                 dry_run=dry_run,
                 report=progress,
             )
+        if not dry_run and (warning := server_logs.empty_sqlite_log(transactions.database)):
+            echo(warning, err=True)
         unused_bytes = dialect_from_url(config.database).unused_bytes(transactions.database)
     echo(f"{'would delete' if dry_run else 'deleted'} {format_counts(rows)}")
     if unused_bytes > COMPACT_HINT_BYTES:
