@@ -13,4 +13,5 @@ RELEASES = (
     "1ab9a7ae",
     "8fdaab48",
     "909ece59",
+    "42cdb1ba",
 )

@@ -20,7 +20,7 @@ from tests.support.isolation import locate
 from tests.support.processes import ROOT
 from tests.support.release_commits import RELEASES
 
-V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11, V0_12 = RELEASES
+V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11, V0_12, V0_13 = RELEASES
 LAST = RELEASES[-1]
 NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
 
