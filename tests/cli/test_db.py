@@ -18,6 +18,7 @@ from tests.store.stores import TempMysql, TempSqlite
 from tests.support.databases import Server
 from zmqchat.cli import privacy, progress
 from zmqchat.cli.common import ERROR, SUCCESS
+from zmqchat.store.db import migrate
 from zmqchat.store.db.dialects import dialect_from_url, mysql
 
 PENDING = "missing or outdated; run zmqchat db migrate"
@@ -114,16 +115,33 @@ def test_long_command_reports_progress(
         assert capsys.readouterr().err == expected
 
 
+def migrate_as_release_after_next(url: str, scripts: Path) -> None:
+    shutil.copytree(migrate.SCRIPTS, scripts)
+    (scripts / "9999_later.py").write_text("def up(migrator, db): pass")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(migrate, "PREVIOUS_LEVEL", migrate.RELEASE_LEVEL + 1)
+        migrate.migrate(dialect_from_url(url), scripts)
+
+
 def test_newer_schema_is_reported_and_not_migrated(run: Run, tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
-    run("db", "migrate")
-    with contextlib.closing(sqlite3.connect(tmp_path / "zmqchat.db")) as connection:
-        connection.execute("INSERT INTO schema_migration VALUES (99, '9999_later', '2099-01-01')")
-        connection.commit()
+    migrate_as_release_after_next(f"sqlite:///{tmp_path}/zmqchat.db", tmp_path / "scripts")
     assert run("db", "status") == CommandResult(ERROR, f"{tmp_path}/zmqchat.db: schema newer\n", [])
     refused = run("db", "migrate")
     assert refused.code == ERROR
     assert "a newer zmqchat has changed its tables (9999_later)" in refused.err[0]
+
+
+def test_restore_replaces_a_newer_schema(run: Run, tmp_path: Path, db) -> None:
+    """That is the way back by more than one release."""
+    (tmp_path / "nodes.yaml").write_text(f"database: {db.url}\n{NODES}")
+    run("db", "migrate")
+    assert run("backup", "before.backup").code == SUCCESS
+    migrate_as_release_after_next(db.url, tmp_path / "scripts")
+    assert "schema newer" in run("db", "status").out
+    restored = run("restore", "--yes", "before.backup")
+    assert restored.code == SUCCESS, restored.err
+    assert "schema current" in run("db", "status").out
 
 
 def test_db_commands_on_database_server(

@@ -11,7 +11,7 @@ from zmqchat.store.db import nodes
 async def test_nodes_before_the_previous_release_are_listed(tmp_path, monkeypatch):
     store = Store.open(f"sqlite:///{tmp_path}/chat.db", asyncio.get_running_loop())
     try:
-        for name, level in (("new", nodes.RELEASE_LEVEL), ("previous", 19), ("older", 18)):
+        for name, level in (("new", nodes.RELEASE_LEVEL), ("previous", 20), ("older", 19)):
             monkeypatch.setattr(nodes, "RELEASE_LEVEL", level)
             await store.register(name, http="127.0.0.1:1", url="", mesh="")
         assert await store.read(nodes.list_outdated) == ["older"]

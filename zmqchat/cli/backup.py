@@ -304,18 +304,21 @@ def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> st
     """Ask before messages are replaced; return the location of the database."""
     from zmqchat.features.backup.damage import suppress_damage
     from zmqchat.store.db.dialects import dialect_from_url
-    from zmqchat.store.db.migrate import HalfRestoredError, inspect_database
+    from zmqchat.store.db.migrate import HalfRestoredError, NewerSchemaError, inspect_database
 
     dialect = dialect_from_url(config.database)
     count: int | None = None
+    state = "is damaged"
     try:
         with suppress_damage():  # the restore decides whether it can continue
             migrate_database(config)
             count = inspect_database(config.database).rows["messages"]
+            state = f"has {format_count(count, 'message')}"
+    except NewerSchemaError:
+        state = "a newer zmqchat has changed"
     except HalfRestoredError:  # the operator has already given up its messages
         echo("note: an earlier restore was interrupted; starting it again", err=True)
         return dialect.location
-    state = "is damaged" if count is None else f"has {format_count(count, 'message')}"
     question = (
         f"The backup has {format_count(manifest.message_count, 'message')}."
         f" Permanently replace {dialect.location}, which {state}?"

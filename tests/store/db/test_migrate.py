@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import shutil
 import sqlite3
 import threading
@@ -17,6 +18,7 @@ from zmqchat.store.db import migrate
 from zmqchat.store.db.dialects import dialect_from_url, sqlite
 from zmqchat.store.db.dialects.base import Dialect
 from zmqchat.store.db.migrate import SchemaState
+from zmqchat.store.db.release_levels import RELEASE_LEVEL
 
 SCRIPTS = sorted(file.stem for file in migrate.SCRIPTS.glob("0*.py"))
 GOOD = "def up(migrator, db):\n    db.execute_sql('CREATE TABLE later (id INTEGER)')\n"
@@ -26,7 +28,11 @@ INSERT_MESSAGE = (
     " (id, conversation_id, seq, author, kind, audience, sender, receiver, msg, create_time)"
     " VALUES (1, 5, 1, 'u1', 'text', 0, 'u1', 'b', 'hi', 0)"
 )
-DANGLING = f"def up(migrator, db):\n    db.execute_sql({INSERT_MESSAGE!r})\n"
+INSERT_CONVERSATION = (
+    "INSERT INTO conversation"
+    " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"
+    " VALUES (5, 'u1', 1, 0, 0, 0)"
+)
 REBUILD = """
 def up(migrator, db):
     db.execute_sql("CREATE TABLE fresh AS SELECT * FROM conversation")
@@ -60,6 +66,12 @@ def rows(dialect: Dialect, sql: str) -> list[tuple[Any, ...]]:
         connection.close()
 
 
+def change(dialect: Dialect, *statements: str) -> None:
+    with contextlib.closing(sqlite3.connect(dialect.location)) as connection, connection:
+        for statement in statements:
+            connection.execute(statement)
+
+
 def state(dialect: Dialect, scripts: Path = migrate.SCRIPTS) -> SchemaState:
     database = dialect.database(for_writing=False)
     with database.connection_context():
@@ -69,15 +81,7 @@ def state(dialect: Dialect, scripts: Path = migrate.SCRIPTS) -> SchemaState:
 def test_migration_can_rebuild_referenced_table(dialect: Dialect, scripts: Path) -> None:
     """Foreign keys are off during a migration, so the referencing rows survive."""
     migrate.migrate(dialect, scripts)
-    connection = sqlite3.connect(dialect.location)
-    connection.execute(
-        "INSERT INTO conversation"
-        " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"
-        " VALUES (5, 'u1', 1, 0, 0, 0)"
-    )
-    connection.execute(INSERT_MESSAGE)
-    connection.commit()
-    connection.close()
+    change(dialect, INSERT_CONVERSATION, INSERT_MESSAGE)
     (scripts / "9003_rebuild.py").write_text(REBUILD)
     assert migrate.migrate(dialect, scripts) == ["9003_rebuild"]
     assert rows(dialect, "SELECT customer FROM conversation") == [("U1",)]
@@ -102,20 +106,73 @@ def test_failed_migration_is_rolled_back_and_retried(dialect: Dialect, scripts: 
     assert migrate.migrate(dialect, scripts) == ["9003_later"]
 
 
-def test_newer_schema_is_refused(dialect: Dialect, scripts: Path) -> None:
+def migrate_as_later_release(dialect, scripts, releases_ahead):
     (scripts / "9003_later.py").write_text(GOOD)
-    migrate.migrate(dialect, scripts)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(migrate, "PREVIOUS_LEVEL", RELEASE_LEVEL + releases_ahead - 1)
+        migrate.migrate(dialect, scripts)
+
+
+def test_schema_of_the_next_release_is_accepted(dialect: Dialect, scripts: Path) -> None:
+    migrate_as_later_release(dialect, scripts, releases_ahead=1)
+    assert state(dialect) is SchemaState.CURRENT
+    assert migrate.migrate(dialect) == []
+
+
+def test_schema_of_a_later_release_is_refused(dialect: Dialect, scripts: Path) -> None:
+    migrate_as_later_release(dialect, scripts, releases_ahead=2)
     assert state(dialect) is SchemaState.NEWER
-    with pytest.raises(StartError, match=r"chat\.db: a newer zmqchat .*9003_later"):
+    with pytest.raises(StartError, match=r"chat\.db: a newer zmqchat .*\(9003_later\)"):
         migrate.migrate(dialect)
 
 
-def test_foreign_key_violation_rolls_migration_back(dialect: Dialect, scripts: Path) -> None:
-    (scripts / "9003_dangling.py").write_text(DANGLING)
-    with pytest.raises(StartError, match="row 1 of message refers to a row of conversation"):
-        migrate.migrate(dialect, scripts)
-    assert rows(dialect, "SELECT * FROM message") == []
+def test_unknown_name_in_an_earlier_table_is_ignored(dialect: Dialect) -> None:
+    migrate.migrate(dialect)
+    change(dialect, "INSERT INTO schema_migration VALUES (99, '9998_a_mark', '2026-01-01')")
+    assert state(dialect) is SchemaState.CURRENT
+
+
+def run_script(dialect, scripts, *statements):
+    body = "".join(f"    db.execute_sql({statement!r})\n" for statement in statements)
+    (scripts / "9003_script.py").write_text(f"def up(migrator, db):\n{body}")
+    return migrate.migrate(dialect, scripts)
+
+
+@pytest.mark.parametrize(
+    "statements",
+    [
+        [INSERT_MESSAGE.replace("(1, 5,", "(2, 6,")],
+        ["UPDATE message SET conversation_id = 6"],
+        ["UPDATE conversation SET id = 6"],
+        ["DELETE FROM conversation"],
+        ["DROP TABLE conversation"],
+        [INSERT_CONVERSATION.replace("INSERT", "REPLACE").replace("(5,", "(6,")],
+        ["ALTER TABLE conversation RENAME TO old", "DROP TABLE old"],
+        ["ALTER TABLE message ADD COLUMN other INTEGER DEFAULT 6 REFERENCES conversation"],
+    ],
+)
+def test_foreign_key_violation_rolls_migration_back(dialect, scripts, statements) -> None:
+    migrate.migrate(dialect, scripts)
+    change(dialect, INSERT_CONVERSATION, INSERT_MESSAGE)
+    before = rows(dialect, "SELECT * FROM message, conversation")
+    with pytest.raises(StartError, match=r"row \d of message refers to a row of \w+ that does not"):
+        run_script(dialect, scripts, *statements)
+    assert rows(dialect, "SELECT * FROM message, conversation") == before
     assert state(dialect, scripts) is SchemaState.PENDING
+
+
+def test_keys_that_a_migration_cannot_break_are_not_checked(dialect, scripts) -> None:
+    """A check would read all messages, and find the one that has no conversation."""
+    migrate.migrate(dialect, scripts)
+    change(dialect, INSERT_MESSAGE)
+    harmless = (
+        "ALTER TABLE message ADD COLUMN other INTEGER",
+        "CREATE INDEX message_other ON message (other)",
+        "UPDATE message SET other = 1",
+        "UPDATE conversation SET last_seq = 1",
+        "DELETE FROM setting",
+    )
+    assert run_script(dialect, scripts, *harmless) == ["9003_script"]
 
 
 def test_migration_waits_for_lock_until_timeout(

@@ -90,6 +90,7 @@ class ServerRestore:
                 table_copy.replace_rows(
                     self._source, self._target, self._report, contextlib.nullcontext
                 )
+                migrate.forget_newer_migrations(self._target)
         except self._errors as error:
             if not any(text in error_text(error) for text in _TOO_LARGE_TEXTS):
                 raise
@@ -120,6 +121,7 @@ class ServerRestore:
             table_copy.replace_rows(self._source, target, self._report, target.atomic, step_bytes)
             with target.atomic():
                 carryover.delete_names(target)
+                migrate.forget_newer_migrations(target)
                 migrate.mark_restored(target)
         except errors as error:
             if damage := find_damage(error):

@@ -15,6 +15,7 @@ from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import as_start_error
 from zmqchat.store.db.records import NodeRecord
+from zmqchat.store.db.release_levels import PREVIOUS_RELEASE
 from zmqchat.web.monitoring.node_client import NodeResponse, send_to_all
 
 # Not scaled: after a crash, a starting node waits this long for the port that it has just bound.
@@ -50,8 +51,8 @@ def refuse_old_nodes(config: Config) -> None:
     if running:
         names = ", ".join(f"{node.name} at {node.request_url}" for node in running)
         raise StartError(
-            f"nodes of a release before {nodes.PREVIOUS_RELEASE} are running ({names}); nothing was"
-            f" changed. Stop them and try again, or upgrade them to {nodes.PREVIOUS_RELEASE} first;"
+            f"nodes of a release before {PREVIOUS_RELEASE} are running ({names}); nothing was"
+            f" changed. Stop them and try again, or upgrade them to {PREVIOUS_RELEASE} first;"
             ' see "Skip a release" in docs/operators/upgrading.md'
         )
 
