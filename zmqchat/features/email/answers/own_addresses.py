@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from zmqchat.config import MailboxConfig
 from zmqchat.features.email.accounts.accounts import MailAccounts
+from zmqchat.features.email.reading.mail import OwnGroups
 from zmqchat.protocol.customer_profile import clean_email, is_email
 from zmqchat.store.channels.address_tags import list_untagged
 from zmqchat.web.rest.services import Services
@@ -48,6 +49,10 @@ class OwnAddresses:
         return any(
             domain.endswith(f".{one}") and not _SHARED_DOMAIN.fullmatch(one) for one in domains
         )
+
+    def to_groups(self) -> OwnGroups:
+        domains = (one.rpartition("@")[2] for one in self._addresses if self.has_domain(one))
+        return OwnGroups(frozenset(self._addresses), frozenset(domains))
 
 
 def find_alias(mailbox: MailboxConfig, recipients: Iterable[str]) -> str:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable, UnreadableFile
 from zmqchat.features.email.answers import imported
-from zmqchat.features.email.answers.own_addresses import get_own_addresses
+from zmqchat.features.email.answers.own_addresses import OwnAddresses, get_own_addresses
 from zmqchat.features.email.intake import (
     lookup,
     originals,
@@ -136,8 +136,9 @@ class Intake:
     async def _parse(self, raw: RawMail, mailbox_id: str, size: int = 0) -> Mail:
         hosts, language = self._list_hosts(), self.get_language(mailbox_id)
         mask_cards = self._store.transactions.masks_card_numbers
+        groups = self._get_own_addresses().to_groups()
         mail = await self.parser.parse(
-            raw, mask_cards=mask_cards, hosts=hosts, size=size, language=language
+            raw, mask_cards=mask_cards, hosts=hosts, size=size, language=language, groups=groups
         )
         if mail.problem not in (None, MailProblem.TOO_LARGE):
             original = await read_raw(raw, len(raw))  # it is not cleaned, so only admins get it
@@ -149,6 +150,9 @@ class Intake:
         config = self._services.config
         site = next((one.site for one in config.mailboxes if one.id == mailbox_id), None)
         return config.site_languages(site)[0]
+
+    def _get_own_addresses(self) -> OwnAddresses:
+        return get_own_addresses(self._services, self._services.config.mail.sender or "")
 
     def _list_hosts(self) -> Sequence[str]:
         return self._services.config.public_hosts(self._services.outbound.mailer.base_url)
@@ -169,7 +173,7 @@ class Intake:
     async def _make_arrival(
         self, mail: Mail, source: MailboxConfig, others: Sequence[MailboxConfig] = ()
     ) -> Arrival:
-        own = get_own_addresses(self._services, self._services.config.mail.sender or "")
+        own = self._get_own_addresses()
         return await self._store.read(lookup.complete, make_arrival(mail, own, source, others))
 
     async def _read_again(self, aside: queries.StoredMail) -> Mail:

@@ -171,7 +171,7 @@ def is_automated(mail: Part) -> bool:
 def is_from_program(mail: Part, subject: str) -> bool:
     """Like `is_automated`, but without the signs that people's mail can have too."""
     # The shop's own group adds list headers to all mail, and so do some providers.
-    is_personal = _is_reply(mail, subject) or relays.find_own_group(mail)
+    is_personal = _is_reply(mail, subject) or mail.own_group
     return is_generated(mail) or (lists.has_list_headers(mail) and not is_personal)
 
 

@@ -36,9 +36,7 @@ def has_list_headers(mail: Part) -> bool:
 
 def is_bulk(mail: Part) -> bool:
     precedence = read_keyword(mail.get("precedence"))
-    return precedence in ("bulk", "junk") or (
-        precedence == "list" and not relays.find_own_group(mail)
-    )
+    return precedence in ("bulk", "junk") or (precedence == "list" and not mail.own_group)
 
 
 def read_list_addresses(mail: Part) -> tuple[str, ...]:
@@ -55,7 +53,7 @@ def read_list_addresses(mail: Part) -> tuple[str, ...]:
 
 
 def is_from_list(mail: Part, subject: str, *, is_reply: bool, has_form_fields: bool) -> bool:
-    if relays.find_own_group(mail):  # it has replaced the list headers of a newsletter
+    if mail.own_group:  # it has replaced the list headers of a newsletter
         return is_campaign(mail)
     if mail.has("list-post", "mailing-list"):
         return True

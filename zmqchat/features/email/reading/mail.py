@@ -53,6 +53,20 @@ class MailAddress(msgspec.Struct, frozen=True):
     name: str = ""
 
 
+class OwnGroups(msgspec.Struct, frozen=True):
+    """Where a group or list is the shop's own: at these addresses, and within these domains."""
+
+    addresses: frozenset[str] = frozenset()
+    domains: frozenset[str] = frozenset()
+
+    def __contains__(self, address: str) -> bool:
+        domain = f".{address.rpartition('@')[2]}"
+        return address in self.addresses or any(domain.endswith(f".{one}") for one in self.domains)
+
+
+NO_GROUPS = OwnGroups()
+
+
 class MailFile(msgspec.Struct, frozen=True):
     """A part that is not the body. It has not passed the checks of uploads yet."""
 
@@ -109,7 +123,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     kind: MailKind = MailKind.MESSAGE
     problem: MailProblem | None = None
 
-    sender: MailAddress | None = None  # None if From has no valid address
+    sender: MailAddress | None = None  # the author; None if From has no valid address
     reply_to: tuple[MailAddress, ...] = ()
     to: tuple[MailAddress, ...] = ()
     cc: tuple[MailAddress, ...] = ()

@@ -62,6 +62,7 @@ class Part:
     content: bytes = b""  # without the transfer encoding
     children: list[Part] = dataclasses.field(default_factory=list)
     detect: Detector = detect_codec  # finds a charset that is not declared
+    own_group: str = ""  # the address of the shop's group that passed this mail on
 
     def set_language(self, default: str) -> None:
         """Detect one charset for this mail, with its declared language or ``default`` as a hint.

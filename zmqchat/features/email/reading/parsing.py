@@ -9,7 +9,7 @@ from collections.abc import Sequence
 import msgspec
 from msgspec.structs import replace
 
-from zmqchat.features.email.reading import automatic, headers, limits, lists
+from zmqchat.features.email.reading import automatic, headers, limits, lists, relays
 from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
 from zmqchat.features.email.reading.charsets import Decoder, decode_key, decode_text
 from zmqchat.features.email.reading.cleaning import Cleaner
@@ -19,7 +19,14 @@ from zmqchat.features.email.reading.contents import (
     read_body,
     read_reaction,
 )
-from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem
+from zmqchat.features.email.reading.mail import (
+    NO_GROUPS,
+    Mail,
+    MailKind,
+    MailProblem,
+    OwnGroups,
+    SenderCheck,
+)
 from zmqchat.features.email.reading.markup import read_markup
 from zmqchat.features.email.reading.mime import (
     MailError,
@@ -29,7 +36,6 @@ from zmqchat.features.email.reading.mime import (
     split_mail,
     write_mail,
 )
-from zmqchat.features.email.reading.relays import read_author
 from zmqchat.features.email.reading.reports import is_team_mail, read_report
 from zmqchat.features.email.reading.sender_check import find_sender_check
 from zmqchat.features.email.reading.spam import is_marked_as_spam
@@ -46,7 +52,12 @@ _SIGNATURE_ONLY = re.compile(r"\s*--[ \t]*\n(?!.*\n>)", re.DOTALL)
 
 
 def parse_mail(
-    raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (), language: str = ""
+    raw: bytes,
+    *,
+    mask_cards: bool = False,
+    hosts: Sequence[str] = (),
+    language: str = "",
+    groups: OwnGroups = NO_GROUPS,
 ) -> Mail:
     """Read a mail. One that exceeds a limit, or is no mail, gets a record with a problem.
 
@@ -55,10 +66,10 @@ def parse_mail(
     """
     try:
         if len(raw) > limits.MAX_MAIL_BYTES:
-            return describe_unread(raw, MailProblem.TOO_LARGE, mask_cards=mask_cards)
+            return describe_unread(raw, MailProblem.TOO_LARGE, mask_cards=mask_cards, groups=groups)
         root = split_mail(raw if b"\n" in raw else raw.replace(b"\r", b"\n"))
     except MailError as error:
-        return describe_unread(raw, error.problem, mask_cards=mask_cards)
+        return describe_unread(raw, error.problem, mask_cards=mask_cards, groups=groups)
     if not is_mail(root):
         return describe_unread(raw, MailProblem.UNREADABLE, mask_cards=mask_cards)
     del raw  # frees its memory in the worker
@@ -68,6 +79,7 @@ def parse_mail(
     root.set_language(language)
     cleaner = Cleaner(mask_cards=mask_cards, hosts=hosts)
     cleaner.clean(root)
+    root.own_group = relays.find_own_group(root, groups)
     mail = _read_headers(root, identity)
     # A link can continue in the next part.
     body = cleaner.clean_text(read_body(root, cleaner.texts)[: limits.MAX_BODY_CHARS + 10])
@@ -100,7 +112,9 @@ def parse_mail(
     )
 
 
-def describe_unread(raw: bytes, problem: MailProblem, *, mask_cards: bool = False) -> Mail:
+def describe_unread(
+    raw: bytes, problem: MailProblem, *, mask_cards: bool = False, groups: OwnGroups = NO_GROUPS
+) -> Mail:
     """Return the record of a mail of which only the headers are read."""
     head = read_head(raw)
     if problem is MailProblem.TOO_LARGE:  # only its headers may have been fetched
@@ -111,6 +125,7 @@ def describe_unread(raw: bytes, problem: MailProblem, *, mask_cards: bool = Fals
     identity = _make_identity(head, content)
     cleaner = Cleaner(mask_cards=mask_cards, hosts=())
     cleaner.clean_headers(head)
+    head.own_group = relays.find_own_group(head, groups)
     mail = _classify(head, _read_headers(head, identity), "")
     is_for_team = is_team_mail(head, mail, raw)
     return replace(mail, problem=problem, is_team_mail=is_for_team, had_token=cleaner.had_token)
@@ -137,7 +152,7 @@ def _classify(root: Part, mail: Mail, body: str) -> Mail:
 
 
 def _read_headers(root: Part, identity: str) -> Mail:
-    author = read_author(root)
+    author = relays.read_author(root)
     senders = headers.read_addresses(author)
     delivered = (
         root.decode(value) for key, value in root.headers if key.lower() in _DELIVERY_HEADERS
@@ -163,8 +178,15 @@ def _read_headers(root: Part, identity: str) -> Mail:
         in_reply_to=headers.read_ids(root.get("in-reply-to")),
         references=headers.read_ids(" ".join(root.get_all("references"))),
         thread_index=thread_index if _THREAD_INDEX.fullmatch(thread_index) else "",
-        sender_check=find_sender_check(root, checked),
+        sender_check=_read_check(root, checked),
     )
+
+
+def _read_check(root: Part, sender: str) -> SenderCheck | None:
+    check = find_sender_check(root, sender)
+    if check and check.dmarc == "pass" and relays.may_be_signed_by_group(root):
+        return replace(check, dmarc="")
+    return check
 
 
 def _read_subject(root: Part, decode: Decoder) -> str:

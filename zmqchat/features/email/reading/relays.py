@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from zmqchat.features.email.reading.headers import read_addresses
+from zmqchat.features.email.reading.mail import MailAddress, OwnGroups
 from zmqchat.features.email.reading.mime import Part
 
 _NO_REPLY = re.compile(
@@ -41,6 +42,7 @@ _NOTIFICATION_SUBJECT = re.compile(
     re.IGNORECASE,
 )
 _MAX_FORM_CHARS = 10_000
+_VIA = " via "  # as in "Ann Lee via Support", the name in a From that a group has replaced
 
 
 def is_no_reply(address: str) -> bool:
@@ -116,30 +118,64 @@ def looks_like_form(mail: Part, subject: str, body: str, *, is_marked: bool) -> 
     return bool(has_words and has_field)
 
 
-def find_own_group(mail: Part) -> str:
-    """Return the address of the Google group that passed the mail on within its own domain."""
-    if not mail.has("x-google-group-id"):
-        return ""
+def find_own_group(mail: Part, groups: OwnGroups) -> str:
+    """Return the address of the shop's group or list that passed the mail on, or "".
+
+    A Google group in the domain of Delivered-To counts too: an import may not know the mailbox.
+    """
     posting = re.search(r"<mailto:([^<>?]{1,254})", mail.get("list-post"))
     group = read_address(posting[1] if posting else mail.get("x-beenthere"))
     members = map(read_address, mail.get_all("delivered-to"))
-    is_own = group and any(one != group and _share_domain(one, group) for one in members)
-    return group if is_own else ""
+    has_member = any(one != group and _share_domain(one, group) for one in members)
+    return group if group in groups or (has_member and mail.has("x-google-group-id")) else ""
+
+
+def may_be_signed_by_group(mail: Part) -> bool:
+    """Whether From is in the domain of the shop's group, which passes DMARC for whoever posts."""
+    return bool(mail.own_group) and _share_domain(read_address(mail.get("from")), mail.own_group)
 
 
 def is_redirected(mail: Part) -> bool:
     """Whether an inbox rule of Exchange passed on another's mail, which it marks as generated."""
     owners = read_addresses(",".join(mail.get_all("x-ms-exchange-inbox-rules-loop")))
-    sender = read_address(mail.get("from"))
+    sender = read_address(read_author(mail))
     return bool(owners) and mail.has("resent-from") and all(one.address != sender for one in owners)
 
 
 def read_author(mail: Part) -> str:
     """Return From as it was sent. A group replaces it if the sender has a strict DMARC policy."""
-    author = ",".join(mail.get_all("from"))
-    if (group := find_own_group(mail)) and read_address(author) == group:
-        return mail.get("x-original-from") or mail.get("x-original-sender") or author
-    return author
+    shown = ",".join(mail.get_all("from"))
+    if not mail.own_group or read_address(shown) != mail.own_group:
+        return shown
+    if read_address(original := mail.get("x-original-from")):
+        return original
+    name = read_addresses(shown)[0].name
+    if moved := _find_moved_author(mail, name):
+        escaped = re.sub(r'["\\]', r"\\\g<0>", moved.name)
+        return f'"{escaped}" <{moved.address}>'
+    # Without "via", the shop wrote from the group's address, and this names only its account.
+    sender = mail.get("x-original-sender")
+    return sender if _VIA in name and read_address(sender) else shown
+
+
+def _find_moved_author(mail: Part, shown_name: str) -> MailAddress | None:
+    """Find the author whom Mailman has appended to Reply-To, or to Cc if replies go to the list.
+
+    From then has her name or local part, followed by the list's name in the list's language.
+    """
+    reply_to = read_addresses(mail.get("reply-to"))
+    people = [one for one in reply_to if one.address != mail.own_group]
+    is_to_list = len(people) < len(reply_to)
+    copies = read_addresses(",".join(mail.get_all("cc"))) if is_to_list else ()
+    named = [one for one in (*people, *copies) if _is_named(one, shown_name)]
+    if named:
+        return max(reversed(named), key=lambda one: len(one.name))
+    return people[0] if len(reply_to) == len(people) == 1 and _VIA in shown_name else None
+
+
+def _is_named(person: MailAddress, shown_name: str) -> bool:
+    name = re.escape(person.name or person.address.partition("@")[0])
+    return bool(re.match(rf"'?{name}(?:'|---|@\S+)? \S+ \S", shown_name, re.IGNORECASE))
 
 
 def _share_domain(first: str, second: str) -> bool:

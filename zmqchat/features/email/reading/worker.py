@@ -21,7 +21,14 @@ from msgspec.structs import replace
 from zmqchat.children import ChildProcess, start_child
 from zmqchat.features.email.layout.records import LayoutSource, Presentation
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem, ReplyContext
+from zmqchat.features.email.reading.mail import (
+    NO_GROUPS,
+    Mail,
+    MailKind,
+    MailProblem,
+    OwnGroups,
+    ReplyContext,
+)
 from zmqchat.store.messages.spooled_bytes import PIECE_BYTES, SpooledBytes
 
 log = logging.getLogger(__name__)
@@ -46,6 +53,7 @@ class ParseRequest(msgspec.Struct, frozen=True):
     as_document: bool = False  # if set, the response's original is the mail as safe HTML
     as_layout: bool = False  # if set, the bytes are a `LayoutSource`
     language: str = ""
+    groups: OwnGroups = NO_GROUPS
 
 
 class MailParser:
@@ -69,6 +77,7 @@ class MailParser:
         hosts: Sequence[str] = (),
         size: int = 0,
         language: str = "",
+        groups: OwnGroups = NO_GROUPS,
     ) -> Mail:
         """Read a mail; a bad one gets a record with a problem.
 
@@ -76,7 +85,12 @@ class MailParser:
         host names in our own links. Raises `OSError` if the worker cannot run: try again later.
         """
         request = ParseRequest(
-            mask_cards, hosts, limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES, language=language
+            mask_cards,
+            hosts,
+            limits.MAX_PARSE_S,
+            limits.MAX_WORKER_BYTES,
+            language=language,
+            groups=groups,
         )
         if max(size, len(raw)) > limits.MAX_MAIL_BYTES:
             request = replace(request, problem=MailProblem.TOO_LARGE)

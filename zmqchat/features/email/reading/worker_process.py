@@ -76,12 +76,18 @@ def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
         parts, words = fold_reply(read_frame(requests).decode(), request.context)
         return Mail(identity="", text=parts.text, folded=parts.folded, words=words)
     if request.problem is not None:
-        return describe_unread(read_frame(requests), request.problem, mask_cards=request.mask_cards)
+        return describe_unread(
+            read_frame(requests),
+            request.problem,
+            mask_cards=request.mask_cards,
+            groups=request.groups,
+        )
     return parse_mail(
         read_frame(requests),
         mask_cards=request.mask_cards,
         hosts=request.hosts,
         language=request.language,
+        groups=request.groups,
     )
 
 

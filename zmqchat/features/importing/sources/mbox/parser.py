@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from zmqchat.config import Config
-from zmqchat.features.email.reading.mail import Mail
+from zmqchat.features.email.reading.mail import Mail, OwnGroups
 from zmqchat.features.email.reading.worker import MailParser
 from zmqchat.features.importing.format.errors import BadImport
 
@@ -13,7 +13,8 @@ from zmqchat.features.importing.format.errors import BadImport
 class BlockingMailParser:
     """Use it in a thread without a running event loop."""
 
-    def __init__(self, config: Config) -> None:
+    def __init__(self, config: Config, groups: OwnGroups) -> None:
+        self._groups = groups
         self._runner = asyncio.Runner(loop_factory=asyncio.new_event_loop)
         self._parser: MailParser | None = None
         self._mask_cards = config.masking.card_numbers
@@ -32,6 +33,7 @@ class BlockingMailParser:
                     hosts=self._hosts,
                     size=size,
                     language=self._language,
+                    groups=self._groups,
                 )
             )
 

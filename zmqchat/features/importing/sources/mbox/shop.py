@@ -9,6 +9,7 @@ from zmqchat.config import Config
 from zmqchat.features.email.answers import imported
 from zmqchat.features.email.answers.own_addresses import OwnAddresses, to_stored
 from zmqchat.features.email.reading.headers import normalize_address
+from zmqchat.features.email.reading.mail import OwnGroups
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.report import Caution, ImportReport
 from zmqchat.features.importing.sources.mbox.index import MailIndex
@@ -40,6 +41,12 @@ def _parse_address(text: str) -> str:
     ):
         return address
     raise BadImport(f"expected an address or a domain such as @shop.example, got {text!r}")
+
+
+def find_groups(config: Config, given: Sequence[str]) -> OwnGroups:
+    """Return where the shop's groups are, as far as that is known before any mail is read."""
+    configured = (one for box in config.mailboxes for one in (box.address, *box.aliases))
+    return OwnAddresses((*given, *configured, config.mail.sender or "")).to_groups()
 
 
 class MailboxOwner:

@@ -26,7 +26,7 @@ from zmqchat.features.importing.sources.mbox.folders import MailFolder
 from zmqchat.features.importing.sources.mbox.history import MailHistory
 from zmqchat.features.importing.sources.mbox.index import IndexedMail, MailIndex
 from zmqchat.features.importing.sources.mbox.parser import BlockingMailParser
-from zmqchat.features.importing.sources.mbox.shop import MailboxOwner, parse_addresses
+from zmqchat.features.importing.sources.mbox.shop import MailboxOwner, find_groups, parse_addresses
 from zmqchat.features.importing.sources.mbox.unanswered import UnansweredThreads
 from zmqchat.store.channels import receipts
 from zmqchat.store.db.transactions import Transactions
@@ -63,7 +63,7 @@ class MboxSource(Source):
         self._database = transactions.database
         self._started_ms = transactions.now_ms()
         self._report = ImportReport()
-        self._parser = BlockingMailParser(config)
+        self._parser = BlockingMailParser(config, find_groups(config, self._addresses))
         self._index = MailIndex()
         self._with_links: set[str] = set()  # the identities of mails that may quote a sign-in link
         self._opened: Mail | None = None  # the mail whose attachments are being stored
