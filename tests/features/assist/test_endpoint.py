@@ -36,8 +36,22 @@ async def health_of(admin):
     await services.store.health.flush()
     records = await services.store.read(health.read)
     (service,) = list_services(services.settings.merged)
-    connection, delivery = (records[service.id, stage] for stage in health.Stage)
+    connection = records[service.id, health.Stage.CONNECTION]
+    delivery = records[service.id, health.Stage.DELIVERY]
     return assess(service, connection, delivery, [], services.clock.now_ms())
+
+
+MARKED_REASONING = (
+    "<think>Hm</think>",
+    "<thinking>Hm</thinking>",
+    "<thought>Hm</thought>",
+    "<reasoning>Hm</reasoning><reasoning>Hm</reasoning>",
+    "<seed:think>Hm</seed:think>",
+    "[THINK]Hm[/THINK]",
+    "◁think▷Hm◁/think▷",
+    "<|channel>thought\nHm<channel|>",
+    "<|channel|>analysis<|message|>Hm<|end|><|start|>assistant<|channel|>final<|message|>",
+)
 
 
 async def test_reasoning_is_discarded_and_gets_room(tmp_path):
@@ -48,6 +62,7 @@ async def test_reasoning_is_discarded_and_gets_room(tmp_path):
             {"reasoning_content": "Hm"},
             {"content": "<think>\nHm\n</think>\n\nOK"},
             {"content": "Hm</think>OK"},
+            *({"content": reasoning + "OK"} for reasoning in MARKED_REASONING),
             {"content": [thinking, {"type": "text", "text": "OK"}]},
         ):
             assert (await admin.call(TEST, {}))["reasoning"]
@@ -69,7 +84,8 @@ async def test_only_output_that_reasoning_has_cut_is_requested_again(tmp_path):
 async def test_reasoning_tags_in_a_text_are_kept(tmp_path):
     async with node_with_model(tmp_path) as (admin, mock), session(admin) as model:
         mock.reply = lambda body: "<think>Hm</think>" + body["messages"][1]["content"]
-        assert await translate(model, "a </think> b <think> c", "de") == "a </think> b <think> c"
+        for text in ("a </think> b <think> c", " and ".join(MARKED_REASONING)):
+            assert await translate(model, text, "de") == text
 
 
 async def test_unusable_output_has_its_own_reason(tmp_path):
@@ -78,7 +94,10 @@ async def test_unusable_output_has_its_own_reason(tmp_path):
             (" \n", "stop", "empty"),
             (None, "stop", "empty"),
             ("<think>Hm</think>", "stop", "empty"),
-            ("<think>Hm", "stop", "cut"),
+            *(
+                (reasoning.partition("Hm")[0] + "Hm", "stop", "cut")
+                for reasoning in MARKED_REASONING
+            ),
             ('{"language": "d', "length", "cut"),
             ("We will", "content_filter", "cut"),
             ("a" * (MAX_OUTPUT_CHARS + 1), "stop", "too_large"),
