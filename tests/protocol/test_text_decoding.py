@@ -37,6 +37,27 @@ def test_damage_stays_in_its_place():
     assert decode_bytes("注文".encode("iso2022_jp") + b"\xa0", "iso-2022-jp") == "注文\ufffd"
 
 
+@pytest.mark.parametrize(
+    ("label", "codec", "sign", "expected"),
+    [
+        ("big5", "big5", b"\xa3\xe1", "€"),
+        ("big5", "big5", b"\x81\xa1", "\ufffd"),
+        ("ms950", "big5", b"\x81\xa1", "\ufffd"),
+        ("euc-jp", "euc_jp", b"\xad\xa1\xfc\xe2", "①髙"),
+        ("euc-jp", "euc_jp", b"\xa9\xa1", "\ufffd"),
+        ("shift_jis", "cp932", b"\x85\x9f", "\ufffd"),
+        ("s_jis", "cp932", b"\x87\x8a", "㈱"),
+        ("euc-kr", "cp949", b"\xc9\xa1", "\ufffd"),
+        ("euckr", "cp949", b"\xc9\xa1", "\ufffd"),
+        ("gb2312", "gbk", b"\x80", "€"),
+        ("euc-cn", "gbk", b"\xe9\x46", "镕"),
+    ],
+)
+def test_a_rare_or_unknown_sign_garbles_no_following_word(label, codec, sign, expected):
+    word = "注文".encode(codec)
+    assert decode_bytes(word + sign + word, label) == f"注文{expected}注文"
+
+
 def test_joined_words_of_iso_2022_jp():
     assert decode_bytes("注".encode("iso2022_jp") + "文".encode("iso2022_jp")) == "注文"
 
@@ -47,6 +68,23 @@ def test_joined_words_of_iso_2022_jp():
      ("Usuń", "cp1250", "pl")],
 )  # fmt: skip
 def test_the_language_decides_a_short_text(text, codec, language):
+    assert decode_bytes(text.encode(codec), "", lambda data: detect_codec(data, language)) == text
+
+
+@pytest.mark.parametrize("language", ["en", "de", "pt-BR"])
+@pytest.mark.parametrize(
+    ("text", "codec"),
+    [
+        ("Złożyłem w środę zamówienie, proszę o pomoc.", "cp1250"),
+        ("Złożyłem w środę zamówienie, proszę o pomoc.", "iso8859-2"),
+        ("Dobrý den, zboží ještě nepřišlo, děkuji.", "cp1250"),
+        ("Dobrý den, zboží ještě nepřišlo, děkuji.", "iso8859-2"),
+        ("It costs £5, I paid £50.", "cp1252"),
+        ("It\u2019s “£5” \u2013 or €6…", "cp1252"),
+        ("Très élevé, à côté, où ça?", "cp1252"),
+    ],
+)
+def test_many_letters_outweigh_a_western_language_but_signs_do_not(text, codec, language):
     assert decode_bytes(text.encode(codec), "", lambda data: detect_codec(data, language)) == text
 
 
