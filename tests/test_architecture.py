@@ -297,7 +297,7 @@ def test_the_client_needs_no_server() -> None:
     forbid(
         (module, other)
         for module, other in imports(modules("zmqchat/client"), "zmqchat")
-        if package_of(other) not in ("client", "errors", "protocol")
+        if package_of(other) not in ("client", "errors", "outgoing_tls", "protocol")
     )
     blocked = ("peewee", "tornado", "zmq", "jwt", "prometheus_client", "uvloop")
     code = f"import sys; sys.modules.update(dict.fromkeys({blocked})); import zmqchat.client"
@@ -343,6 +343,13 @@ def test_timeouts_have_one_form() -> None:
     ]
     assert calls
     forbid((module, name) for module, name in calls if name == "wait_for")
+
+
+def test_tls_client_contexts_are_created_in_one_place() -> None:
+    """Only the database has rules of its own."""
+    pattern = re.compile(r"create_default_context|PROTOCOL_TLS_CLIENT|SSLContext\(\)")
+    found = {module for module, file in MODULES.items() if pattern.search(file.read_text())}
+    assert found == {"zmqchat.outgoing_tls", "zmqchat.store.db.dialects.mysql_tls"}
 
 
 def test_the_test_library_imports_no_tests() -> None:

@@ -1,8 +1,9 @@
-"""HTTP, SMTP and IMAP verify certificates by the same rules, on every version of Python."""
+"""All TLS clients verify certificates by the same rules, on every version of Python."""
 
 import asyncio
 import contextlib
 import os
+import shutil
 import socket
 import ssl
 
@@ -10,11 +11,16 @@ import pytest
 
 from tests.support.certificates import NEW_KEY, make_authority, openssl
 from tests.support.processes import PATIENCE_S
-from zmqchat.config import Mail
+from zmqchat.client import Token
+from zmqchat.client.connection import Connection
+from zmqchat.client.rest import Rest
+from zmqchat.config import Mail, Tls
+from zmqchat.errors import Unreachable
 from zmqchat.features.email.mailboxes.imap import ImapSession
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail.smtp import MailServer
-from zmqchat.outgoing_tls import get_tls_context, load_tls_context
+from zmqchat.outgoing_tls import create_tls_context, get_tls_context, load_tls_context
+from zmqchat.web.server.tls import client_context
 
 GREETINGS = {"http": b"", "smtp": b"220 hello\r\n", "imap": b"* OK [CAPABILITY IMAP4rev1] hi\r\n"}
 AUTHORITY = "basicConstraints=CA:TRUE"  # strict verification demands "critical", and a key usage
@@ -97,4 +103,82 @@ async def test_authorities_are_read_again_only_if_their_file_changes(tmp_path, m
     assert await get_tls_context() is load_tls_context()
     file.write_text(file.read_text() + (tmp_path / "second.pem").read_text())
     names = {one["subject"][0][0][1] for one in (await get_tls_context()).get_ca_certs()}
-    assert names == {"first", "second"}
+    assert names >= {"first", "second"}
+
+
+@contextlib.asynccontextmanager
+async def serving(folder, issuer):
+    """Yield the port of a server with a certificate of ``issuer``. It responds with 503."""
+
+    async def respond(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(b"HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n")
+
+    issue(folder, "server", issuer, "subjectAltName=IP:127.0.0.1")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(folder / "server.pem", folder / "server.key")
+    async with await asyncio.start_server(respond, "127.0.0.1", ssl=tls) as server:
+        yield server.sockets[0].getsockname()[1]
+
+
+async def is_trusted(folder, issuer, context):
+    async with serving(folder, issuer) as port:
+        try:
+            reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=context)
+        except ssl.SSLCertVerificationError:
+            return False
+        with contextlib.closing(writer):
+            writer.write(b"GET / HTTP/1.1\r\n\r\n")
+            return b"503" in await reader.read()
+
+
+def make_home_made_authority(folder, name):
+    """It has no key usage, which Python's default context demands."""
+    openssl(folder, f"req -x509 {NEW_KEY} -subj /CN={name} -keyout {name}.key -out {name}.pem")
+
+
+@pytest.mark.parametrize("location", ["openssl_cafile", "openssl_capath"])
+async def test_a_private_authority_adds_to_the_public_ones(tmp_path, monkeypatch, location):
+    """No public authority certifies a test's server, so a stand-in takes OpenSSL's location."""
+    for name in ("public", "private", "stranger"):
+        make_authority(tmp_path, name)
+    system = tmp_path / "system"
+    system.mkdir()
+    file = shutil.copy(tmp_path / "public.pem", system)
+    openssl(system, "rehash .")
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "private.pem"))
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
+    defaults = dict.fromkeys(("openssl_cafile", "openssl_capath"), str(tmp_path / "missing"))
+    defaults[location] = str(file if location == "openssl_cafile" else system)
+    paths = ssl.get_default_verify_paths()._replace(**defaults)
+    monkeypatch.setattr(ssl, "get_default_verify_paths", lambda: paths)
+    context = create_tls_context()
+    assert await is_trusted(tmp_path, "public", context)
+    assert await is_trusted(tmp_path, "private", context)
+    assert not await is_trusted(tmp_path, "stranger", context)
+
+
+async def test_tls_ca_may_be_home_made_and_does_not_apply_to_outside_services(tmp_path):
+    make_home_made_authority(tmp_path, "shop")
+    assert await is_trusted(tmp_path, "shop", client_context(Tls(ca=str(tmp_path / "shop.pem"))))
+    assert not await is_trusted(tmp_path, "shop", load_tls_context())
+
+
+@pytest.mark.parametrize("has_own_context", [False, True])
+async def test_the_python_client_follows_the_rules_unless_it_gets_a_context(
+    tmp_path, monkeypatch, has_own_context
+):
+    make_home_made_authority(tmp_path, "shop")
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "shop.pem"))
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if has_own_context else None
+    expected = "CERTIFICATE_VERIFY_FAILED" if has_own_context else "status 503"
+    async with serving(tmp_path, "shop") as port:
+        with pytest.raises(Unreachable, match=expected):
+            await Connection.open(f"wss://127.0.0.1:{port}/", tls=tls, within_s=PATIENCE_S)
+        rest = Rest([f"https://127.0.0.1:{port}"], Token("token"), tls)
+        try:
+            with pytest.raises(Unreachable, match=expected):
+                await rest.log_in()
+        finally:
+            await rest.close()

@@ -1,16 +1,34 @@
-"""The TLS context for HTTP to outside services, SMTP and IMAP.
+"""Creates every TLS client context except the database's: for nodes, commands and the client.
 
-It verifies the chain and the host name. Python's strict default would refuse many companies'
-authorities, such as those of inspecting proxies.
+A context verifies the chain and the host name. Python's strict default would refuse many companies'
+authorities, such as home-made ones and those of inspecting proxies.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import ssl
 from pathlib import Path
 
 _contexts: dict[object, ssl.SSLContext] = {}  # at most one, by `_identify_authorities`
+
+
+def create_tls_context() -> ssl.SSLContext:
+    """Return a new context, to which the caller may add authorities. This blocks.
+
+    It trusts the public authorities, and those in ``SSL_CERT_FILE`` and ``SSL_CERT_DIR``.
+    """
+    context = ssl.create_default_context()
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # any certificate can be a trust anchor
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    # In OpenSSL, each variable replaces the default location.
+    paths = ssl.get_default_verify_paths()
+    if paths.cafile != paths.openssl_cafile:
+        with contextlib.suppress(OSError):  # some systems have only the folder
+            context.load_verify_locations(cafile=paths.openssl_cafile)
+    context.load_verify_locations(capath=paths.openssl_capath)
+    return context
 
 
 def load_tls_context() -> ssl.SSLContext:
@@ -18,8 +36,7 @@ def load_tls_context() -> ssl.SSLContext:
     authorities = _identify_authorities()
     context = _contexts.get(authorities)
     if context is None:
-        context = ssl.create_default_context()
-        set_verify_flags(context)
+        context = create_tls_context()
         _contexts.clear()
         _contexts[authorities] = context
     return context
@@ -28,12 +45,6 @@ def load_tls_context() -> ssl.SSLContext:
 async def get_tls_context() -> ssl.SSLContext:
     """Return the shared context without blocking the event loop."""
     return _contexts.get(_identify_authorities()) or await asyncio.to_thread(load_tls_context)
-
-
-def set_verify_flags(context: ssl.SSLContext) -> None:
-    """Accept a trusted intermediate authority, and one whose extensions break RFC 5280."""
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
 
 
 def _identify_authorities() -> object:

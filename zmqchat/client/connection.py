@@ -26,6 +26,7 @@ from aiohttp import (
 from yarl import URL
 
 from zmqchat.errors import Unreachable
+from zmqchat.outgoing_tls import get_tls_context
 
 CONNECT_TIMEOUT_S = 5.0  # a frozen node accepts connections, but does not answer
 CLOSE_TIMEOUT_S = 2.0  # timeout for the closing handshake
@@ -55,7 +56,7 @@ class Connection:
         within_s: float = CONNECT_TIMEOUT_S,
     ) -> Self:
         """Connect to a WebSocket address. Raises `Unreachable` on failure."""
-        session = ClientSession(connector=TCPConnector(ssl=tls or True))
+        session = ClientSession(connector=TCPConnector(ssl=tls or await get_tls_context()))
         try:
             async with asyncio.timeout(within_s):
                 websocket = await session.ws_connect(

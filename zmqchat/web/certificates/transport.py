@@ -18,7 +18,6 @@ from requests.adapters import HTTPAdapter
 from zmqchat import __version__
 from zmqchat.config import Tls
 from zmqchat.config.proxy import proxy_headers
-from zmqchat.outgoing_tls import set_verify_flags
 from zmqchat.web.certificates.order_process import OrderRequest
 from zmqchat.web.server.tls import client_context
 
@@ -33,7 +32,6 @@ class AcmeTransport(client.ClientNetwork):
         self.retry_after_ms = 0
         self.session.trust_env = False  # nodes ignore HTTPS_PROXY everywhere
         context = client_context(Tls(ca=request.ca_file))  # an order has its own process
-        set_verify_flags(context)
         self.session.mount("https://", _ContextAdapter(context))
         self.session.hooks["response"].append(self._on_response)
         if request.proxy_url and not _is_internal(request.acme.directory):

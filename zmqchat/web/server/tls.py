@@ -20,6 +20,7 @@ from typing import NamedTuple
 from zmqchat.config import Tls
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
+from zmqchat.outgoing_tls import create_tls_context
 from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
@@ -148,7 +149,7 @@ def load_certificate(tls: Tls) -> Certificate | None:
 
 
 def client_context(tls: Tls) -> ssl.SSLContext:
-    """Create a client context that trusts the system CAs, ``tls.ca`` and ``tls.cert``.
+    """Return the client context for nodes and ACME, which also trusts ``tls.ca`` and ``tls.cert``.
 
     Raise `ConfigError` if ``tls.ca`` cannot be used.
     """
@@ -172,9 +173,7 @@ def _mtime_ns(path: str | None) -> int:
 def _make_context(
     ca: str | None, _ca_changed_at: int, cert: str | None, _cert_changed_at: int
 ) -> ssl.SSLContext:
-    context = ssl.create_default_context()
-    # Without this flag, only self-signed certificates can be trust anchors.
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    context = create_tls_context()
     if ca is not None:
         try:
             context.load_verify_locations(ca)
