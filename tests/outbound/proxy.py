@@ -13,6 +13,7 @@ class Proxy:
         self.requests = []
         self.statuses = []
         self.headers = ""  # of its responses
+        self.body = ""
         self._tasks = set()
 
     @property
@@ -34,7 +35,7 @@ class Proxy:
             if status == 0:
                 await reader.read()
             elif status is not None:
-                writer.write(f"HTTP/1.1 {status} So\r\n{self.headers}\r\n".encode())
+                writer.write(f"HTTP/1.1 {status} So\r\n{self.headers}\r\n{self.body}".encode())
             if status == 200:
                 remote = await asyncio.open_connection("127.0.0.1", self.port)
                 await asyncio.gather(_copy(reader, remote[1]), _copy(remote[0], writer))

@@ -54,6 +54,34 @@ async def test_valid_responses(data):
     assert "link" not in headers
 
 
+@pytest.mark.parametrize("max_bytes", [0, 100])
+@pytest.mark.parametrize("surplus", [b"!", b'"}\r\n\r\n<html>', OK + b"Content-Length: 1\r\n\r\nx"])
+@pytest.mark.parametrize(
+    ("data", "status", "body"),
+    [
+        pytest.param(OK + HELLO, 200, b"hello", id="length"),
+        pytest.param(OK + b"Connection: close\r\n" + HELLO, 200, b"hello", id="closing"),
+        pytest.param((OK + HELLO).replace(b"\r", b""), 200, b"hello", id="no CR"),
+        pytest.param(b"HTTP/1.1 100 Go\r\n\r\n" + OK + HELLO, 200, b"hello", id="interim"),
+        pytest.param(CHUNKED + b"5\r\nhello\r\n0\r\n\r\n", 200, b"hello", id="chunks"),
+        pytest.param(compressed(gzip.compress(b"hello")), 200, b"hello", id="gzip"),
+        pytest.param(OK + b"Content-Length: 0\r\n\r\n", 200, b"", id="empty"),
+        pytest.param(b"HTTP/1.1 204 No Content\r\n" + HELLO, 204, b"", id="204"),
+        pytest.param(b"HTTP/1.1 429 Wait\r\n" + HELLO, 429, b"hello", id="refusal"),
+    ],
+)
+async def test_a_complete_response_counts_whatever_follows(data, status, body, surplus, max_bytes):
+    response = await receive(data + surplus, max_bytes)
+    assert (response.status, response.body) == (status, body[:max_bytes])
+
+
+async def test_a_large_response_with_a_surplus_is_complete():
+    body = bytes(range(256)) * 10_000
+    data = OK + b"Content-Length: %d\r\n\r\n" % len(body) + body + b"surplus"
+    response = await receive(data, max_bytes=len(body))
+    assert (response.body == body, response.is_truncated) == (True, False)
+
+
 @pytest.mark.parametrize(("size", "members"), [(10**6, 50), (50, 5)])
 async def test_a_compressed_body_is_unpacked_only_up_to_the_limit(size, members):
     data = compressed(gzip.compress(bytes(size)) * members)

@@ -106,6 +106,24 @@ async def test_other_posts_are_never_sent_twice(tls):
     assert server.requests == [0, 0, 1, 1]
 
 
+@pytest.mark.parametrize(
+    "response",
+    [
+        pytest.param(OK + b"!", id="one byte"),
+        pytest.param(OK + b"\r\n", id="blank line"),
+        pytest.param(OK + TIMED_OUT, id="second response"),
+        pytest.param(OK + TIMED_OUT + b"HTTP", id="second and third response"),
+        pytest.param(HEAD % 0 + b"ok", id="no body expected"),
+        pytest.param((HEAD % 2).replace(b"200", b"204"), id="204 whose body is still to come"),
+    ],
+)
+async def test_a_connection_with_surplus_bytes_is_not_used_again(tls, response):
+    async with serving(response, tls=tls) as (server, client):
+        results = [await client.request(server.url, b"", {}, 9) for _ in range(3)]
+    assert [result.ok for result in results] == [True, True, True]
+    assert server.requests == [0, 1, 1]
+
+
 async def test_a_connection_that_may_time_out_is_closed(monkeypatch, tls):
     monkeypatch.setattr(http_connector, "MAX_IDLE_S", 0.01)
     async with serving(tls=tls) as (server, client):

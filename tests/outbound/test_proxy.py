@@ -92,6 +92,17 @@ async def test_plain_http_is_tunnelled_too(tmp_path, monkeypatch):
     assert "Proxy-Authorization" not in hook.posts[0].headers
 
 
+@pytest.mark.parametrize("scheme", ["http", "https"])
+async def test_a_refusal_counts_whatever_follows(scheme):
+    async with Proxy(0).serving() as proxy:
+        proxy.statuses = [403]
+        proxy.headers = "Content-Length: 4\r\n"
+        proxy.body = "<html>Forbidden</html>"
+        async with CheckedHttpClient(internal=False, proxy=OutgoingProxy(proxy.url)) as client:
+            result = await client.request(f"{scheme}://crm.example/", b"", {}, 0)
+    assert "with status 403" in result.response
+
+
 async def test_an_open_tunnel_is_reused_but_each_host_is_checked(monkeypatch):
     seen = []
 

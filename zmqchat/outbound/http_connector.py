@@ -2,12 +2,14 @@
 
 aiohttp's tracing hooks would leak the connection if building fails, so this extends `connect`.
 No documented API reports a reset or tunnels plain HTTP. Those two use public members of
-`ResponseHandler`: ``closed``, ``set_response_params`` and ``read``.
+`ResponseHandler`: ``closed``, ``set_response_params`` and ``read``. Only the private ``_factory``
+selects another handler.
 """
 
 from __future__ import annotations
 
 import asyncio
+import functools
 import io
 import weakref
 from typing import Any, cast
@@ -17,6 +19,7 @@ from aiohttp.client_proto import ResponseHandler
 from aiohttp.connector import Connection
 
 from zmqchat.outbound.http_messages import Builder, Payload, Upload
+from zmqchat.outbound.http_protocol import SingleResponseHandler
 from zmqchat.tasks import retrieve_exception
 
 MAX_IDLE_S = 0.5  # shorter than servers wait, and some serve only one connection at a time
@@ -38,6 +41,8 @@ class Connector(aiohttp.TCPConnector):
 
     def __init__(self, **options: Any) -> None:
         super().__init__(keepalive_timeout=MAX_IDLE_S, limit=0, use_dns_cache=False, **options)
+        handler: type[ResponseHandler] = SingleResponseHandler
+        self._factory = functools.partial(handler, asyncio.get_running_loop())
         self._used = weakref.WeakSet[ResponseHandler]()
 
     async def connect(self, req: aiohttp.ClientRequest, *args: Any, **options: Any) -> Connection:
