@@ -48,10 +48,8 @@ test("a desk reloads if no response comes", async (context) => {
   assert.equal(await replayed, null);
 });
 
-test("a desk reloads without a checkpoint, during a load, and with too many rows", () => {
+test("a desk reloads during a load, and with too many rows", () => {
   const { replay, roster, sent } = startDesk();
-  assert.equal(replay.connected(undefined, true), null);
-  assert.equal(replay.connected(at(2), true), null);
   assert.equal(replay.connected(at(3), false), null);
   for (let number = 0; number <= MAX_HELD_ROWS; number += 1) write(roster, `c${number}`, 1);
   assert.equal(replay.connected(at(4), true), null);

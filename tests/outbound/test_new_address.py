@@ -8,10 +8,9 @@ from tests.outbound.mailing import AFTER_MS, answers, mail_settings, mailer, rea
 from tests.outbound.smtp_server import SmtpServer
 from tests.store.stores import mark
 from tests.web.one_node import one_node
-from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.records import Side
-from zmqchat.store.messages import customer_profile, delivery_states
+from zmqchat.store.messages import customer_profile
 from zmqchat.store.outbound import answer_mails
 
 TYPO, RIGHT = "zoe@hmoe.example", "zoe@home.example"
@@ -107,16 +106,6 @@ async def test_a_correction_while_the_mail_leaves(answered, monkeypatch):
             await shop.send(TYPO)
         await shop.send()
         assert shop.recipients == [TYPO, RIGHT]
-
-
-async def test_a_result_without_its_address_is_not_blamed_on_the_earlier_one(answered):
-    """A node of the previous release stores such results."""
-    async with answered() as shop:
-        await shop.send(TYPO)
-        await shop.enter(RIGHT)
-        sent = delivery_states.DeliveryResult(1, DeliveryState.SENT)
-        await shop.store.write(delivery_states.record, "zoe", EMAIL_CHANNEL, [sent])
-        assert (await shop.outlook()).earlier_address == []
 
 
 async def test_a_failure_beyond_the_limit_is_not_blamed_on_the_new_address(answered):

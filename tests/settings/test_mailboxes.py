@@ -1,7 +1,6 @@
 """Mailboxes in nodes.yaml and as cards. No node runs, so no server is contacted."""
 
 import importlib
-import json
 
 import pytest
 import yaml
@@ -75,7 +74,7 @@ def test_a_mailbox_is_used_once_it_is_complete(shop):
     card = shop.change(
         address=" Support@Shop.example", imap_server="IMAP.invalid", smtp_server="smtp.invalid"
     )
-    assert card.stored == VALUES | {"conversation_per": "thread"}
+    assert card.stored == VALUES
     assert (shop.merged.config.mailboxes, shop.merged.config.mail.server) == ([], None)
     shop.edit(editing.set_secret, CARD, "pässword")
     assert [one.channel for one in shop.merged.config.mailboxes] == ["mailbox-support"]
@@ -132,17 +131,6 @@ def read_stored(shop):
         card: row.value
         for card, row in stored_settings.read(shop.transactions.database).cards.items()
     }
-
-
-def test_every_save_stores_the_kind_of_conversations(shop):
-    for changes, expected in (
-        (VALUES, "thread"),
-        ({"conversation_per": "sender"}, "sender"),
-        ({"folder": "Shop"}, "sender"),
-        ({"conversation_per": None}, "thread"),
-    ):
-        shop.change(**changes)
-        assert json.loads(read_stored(shop)[CARD])["conversation_per"] == expected
 
 
 def test_the_file_can_keep_one_conversation_per_sender(shop):

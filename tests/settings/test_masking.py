@@ -127,8 +127,8 @@ async def test_the_number_is_nowhere(tmp_path, monkeypatch):
     assert columns_with(db, TRACES) == set()
     assert columns_with(db, "••••") >= {
         *("message.msg", "message.file", "message_edit.msg", "scheduled_message.msg", "file.name"),
-        *("case_entry.msg", "user.display_name", "customer_details.told", "saved_reply.en"),
-        *("announcement.msg", "audit.detail", "read_log.detail"),
+        *("case_entry.msg", "user.display_name", "customer_details.told"),
+        *("reply_translation.texts", "announcement.msg", "audit.detail", "read_log.detail"),
     }
     indexed = {
         token for (row,) in db.run("SELECT tokens FROM search_text") for token in row.split()

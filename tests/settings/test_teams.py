@@ -159,15 +159,9 @@ async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
 
 
 async def test_max_open_applies_once_it_is_set(tmp_path):
-    """The stored forms are those that a node of the last release writes for the same limit."""
     async with admin_node(tmp_path) as admin:
         assert (await admin.cards())["routing/-"]["values"]["max_open"] is None
-        for limit, stored in (
-            (5, '{"shared_limit":true}'),
-            (3, '{"max_open":3}'),
-            (5, '{"shared_limit":true}'),
-            (None, "{}"),
-        ):
+        for limit, stored in ((5, '{"max_open":5}'), (3, '{"max_open":3}'), (None, "{}")):
             card = await admin.change("routing/-", {"max_open": limit})
             assert card["values"]["max_open"] == admin.settings.config.routing.max_open == limit
             assert admin.settings.merged.cards[CardId("routing")].row.value == stored

@@ -39,7 +39,7 @@ class DatabasePolls:
         self._bus.publish_control(DatabaseChanged(task.name))
 
     def on_database_changed(self, job: str) -> None:
-        """Run the named job. Another release may send an unknown name or none: then run all."""
+        """Run the named job. Another release may send an unknown name: then run all."""
         named = [task for task in self._tasks if task.name == job]
         for task in named or self._tasks:
             task.run_soon()

@@ -40,7 +40,6 @@ from zmqchat.settings.sections import (
     without_defaults,
 )
 from zmqchat.settings.sso_guard import sso_problems
-from zmqchat.settings.stored_values import to_stored
 from zmqchat.store.accounts import pictures, teams
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
@@ -289,8 +288,7 @@ class SettingsEdit:
         stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
         values |= without_defaults(card.id.section, changes)
-        values |= {path: (card.values | changes)[path] for path in card.section.always_stored}
-        text = msgspec.json.encode(to_stored(values)).decode()
+        text = msgspec.json.encode(values).decode()
         row = CardRow(text, card.row.version + 1, self.now_ms, self._editor.account)
         stored_settings.save(self._database, card.id, row)
 

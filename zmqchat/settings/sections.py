@@ -140,7 +140,6 @@ class SettingsSection:
     # Checks an admin's changes, before they are applied to the card.
     check_change: Callable[[Card, Values, Config], Iterable[Violation]] = lambda *_: ()
     always_locked: tuple[str, ...] = ()  # an item in nodes.yaml locks these even if it omits them
-    always_stored: tuple[str, ...] = ()  # every save stores these, even with their defaults
     own_route: str = ""  # the only REST path that may change ``own_keys``
     own_keys: tuple[str, ...] = ()
 

@@ -1,11 +1,7 @@
-"""Converts a card's values to and from their stored form, which differs for two values.
+"""Reads two flags that cards and exports of earlier releases may have in place of a value.
 
-Nodes of the last release read and write that form during an upgrade.
-
-- A ``routing.max_open`` of 5 is stored as ``shared_limit: true``, since they ignore a stored 5.
-  Exports may have that form too.
-- A webhook's event ``case`` is stored as ``case_events: true``. They would reject a list with that
-  kind, and send the default kinds instead of the selected ones.
+- ``shared_limit: true`` stands for a ``routing.max_open`` of 5.
+- ``case_events: true`` stands for a webhook's event ``case``.
 """
 
 from __future__ import annotations
@@ -23,16 +19,6 @@ def from_stored(values: Values) -> Values:
     events = values.get(_EVENTS, list(DEFAULT_WEBHOOK_KINDS))
     if values.get(_EVENT_FLAG) is True and isinstance(events, list):
         return _without(values, _EVENT_FLAG) | {_EVENTS: [*events, _FLAGGED_EVENT]}
-    return values
-
-
-def to_stored(values: Values) -> Values:
-    if values.get(_LIMIT) == _FLAGGED_LIMIT:
-        return _without(values, _LIMIT) | {_LIMIT_FLAG: True}
-    events = values.get(_EVENTS)
-    if isinstance(events, list) and _FLAGGED_EVENT in events:
-        others = [kind for kind in events if kind != _FLAGGED_EVENT]
-        return values | {_EVENTS: others, _EVENT_FLAG: True}
     return values
 
 

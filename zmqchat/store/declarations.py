@@ -117,7 +117,6 @@ class TimeColumn(NamedTuple):
     lead_ms: int = 0
     where: Any = True
     keeps_lead: bool = True  # if False, the repair sets the time to the present
-    along: Sequence[Any] = ()  # other columns of the row, which are repaired at the same time
     recent_by: Any = None  # an indexed time column, which limits the repair to the last day's rows
     needs_trust: bool = False  # see `LinkedTimes`
 

@@ -44,6 +44,7 @@ async def test_causes_of_0_5_get_their_codes(db, coded_at):
         await store.health.flush()
         outdated = f"cause_code = 'outdated', coded_at = {coded_at}"
         db.run(f"UPDATE service_health SET {outdated} WHERE item <> 'new'")
+        db.run("UPDATE service_health SET coded_at = failed_at WHERE item = 'new'")  # as 0.6 did
         run_migration(db.url, "0069_old_cause_codes")
         records = await store.read(health.read)
     codes = {service.item: record.cause_code for (service, _), record in records.items()}

@@ -45,6 +45,7 @@ OTHER_TIMES = {
         incoming_mail.expires_at file_object.unused_since""",
     "a copy of another time, by which that is recognised": """
         alert_step.waiting_since case_reference.undo_since conversation.waited_since""",
+    "unused": "service_health.coded_at",
     "a fact": """
         user.disabled_at user.away_at user.created_at scoped_token.created_at scoped_token.used_at
         audit.at conversation.snoozed_at message.create_time message.edit_time message_edit.at
@@ -73,7 +74,7 @@ def test_every_time_column_is_classified():
         if field.name.rpartition("_")[2] in {"at", "since", "until", "time", "start"}
     }
     columns = [one for one in STORED_TIMES if isinstance(one, TimeColumn)]
-    declared = {name(column) for one in columns for column in (one.column, *one.along)}
+    declared = {name(one.column) for one in columns}
     assert times - declared == set(" ".join(OTHER_TIMES.values()).split())
 
 

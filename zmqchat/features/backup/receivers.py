@@ -11,7 +11,6 @@ from zmqchat.features.backup.changes import RepeatedChanges, audit
 from zmqchat.features.backup.stored_secrets import describe, hash_owner, read_cards
 from zmqchat.features.backup.table_copy import Row
 from zmqchat.settings.merging import decode_values
-from zmqchat.settings.stored_values import to_stored
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.settings import stored_settings
@@ -61,7 +60,7 @@ def switch_off(
         if was_ended and not is_off:
             row = stored.get(card, CardRow())
             values = (decode_values(row) or {}) | _OFF[card.section]
-            text = msgspec.json.encode(to_stored(values)).decode()
+            text = msgspec.json.encode(values).decode()
             stored_settings.save(database, card, CardRow(text, row.version + 1, now_ms))
             audit(transactions, now_ms, "setting_changed", None, str(card))
             result.kept.append(f"switched off: {describe(card)}")

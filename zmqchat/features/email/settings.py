@@ -81,8 +81,6 @@ SECTIONS = [
         check_change=_check_change,
         # Otherwise an admin could send the file's password to another server.
         always_locked=_SERVER_KEYS,
-        # All nodes must place mail alike, whatever the default of their version is.
-        always_stored=("conversation_per",),
         secret=SecretOrigin.ENTERED,
         bound_to="secret_recipients",
         secret_id=lambda card: MailAccount.from_card(card).secret_id,

@@ -100,12 +100,9 @@ def _repair_rows(transactions: Transactions, declared: TimeColumn) -> int:
     with paced(), transactions.write() as now_ms:
         latest_ms = latest_plausible_ms(now_ms, lead_ms)
         target_ms = now_ms + lead_ms if declared.keeps_lead else now_ms
-        values = {
-            column: Case(None, [(column > latest_ms, target_ms)], column)
-            for column in (declared.column, *declared.along)
-        }
         where = table.id.in_(ids) & (declared.column > latest_ms) & declared.where
-        return int(table.update(values).where(where).execute(transactions.database))
+        query = table.update({declared.column: target_ms}).where(where)
+        return int(query.execute(transactions.database))
 
 
 def _repair_waits(transactions: Transactions) -> int:
@@ -169,7 +166,7 @@ CORE: Sequence[StoredTime] = (
     TimeColumn(ServiceHealthTable.succeeded_at),
     TimeColumn(ServiceHealthTable.slow_since),
     TimeColumn(ServiceHealthTable.failing_since),
-    TimeColumn(ServiceHealthTable.failed_at, along=[ServiceHealthTable.coded_at]),
+    TimeColumn(ServiceHealthTable.failed_at),
 )
 # Programs use ``updatedAt`` as their cursor, and miss changes if it falls. So a node lowers it only
 # when it starts, and only if it is over a day ahead. If the clock is then over a day behind the

@@ -28,7 +28,7 @@ class ConversationTable(Table):
     is_urgent = peewee.BooleanField(default=False)
     waited_since = peewee.BigIntegerField(null=True)  # used only by nodes of version 0.2
     team = no_names(peewee.CharField(32, null=True, index=True))  # the team may have been deleted
-    # A `TeamSource`; null after an import, and older nodes neither set nor change it.
+    # A `TeamSource`; null after an import, and in old rows.
     team_source = no_names(peewee.CharField(16, null=True))
     # Copied from the newest stored topic: its label ids, such as ",3,7,", and whether it has ended.
     labels = no_names(peewee.CharField(255, null=True))

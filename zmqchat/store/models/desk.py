@@ -19,8 +19,8 @@ class EndedWaitTable(Table):
     since = peewee.BigIntegerField()
     ended_at = peewee.BigIntegerField(index=True)
     agent = peewee.CharField(64, null=True, index=True)  # who answered; null if unanswered
-    reason = no_names(peewee.CharField(16, null=True))  # a `WaitEnd`; older nodes don't set it
-    # The conversation's team when the wait ended. It selects the target; older nodes don't set it.
+    reason = no_names(peewee.CharField(16, null=True))  # a `WaitEnd`; null in old rows
+    # The conversation's team when the wait ended. It selects the target; null in old rows.
     team = no_names(peewee.CharField(32, null=True))
 
 
@@ -82,12 +82,11 @@ class CustomerDetailsTable(Table):
     # The column keeps its legacy name.
     details_json = free_text(peewee.TextField(column_name="told"))
     changed_at = peewee.BigIntegerField(index=True)
-    # `Edits` in JSON. A separate column, since older nodes drop unknown keys from the details.
-    edits = free_text(peewee.TextField(null=True))
+    edits = free_text(peewee.TextField(null=True))  # `Edits` in JSON
 
 
 class SavedReplyTable(Table):
-    """A saved reply, with its English and Chinese texts."""
+    """Copies of replies' English and Chinese texts, which only earlier releases write."""
 
     id = peewee.BigAutoField()
     name = free_text(peewee.CharField(64, unique=True))

@@ -24,7 +24,7 @@ class ServiceHealthTable(Table):
     failing_since = peewee.BigIntegerField(null=True)  # null if the last attempt succeeded
     cause = no_names(peewee.CharField(255))  # of the last failure
     cause_code = no_names(peewee.CharField(64, null=True))
-    # A copy of ``failed_at``. The last release ignores the code if they differ.
+    # Unused. The column stays, because the last release writes it.
     coded_at = peewee.BigIntegerField(null=True)
 
     class Meta:

@@ -212,7 +212,7 @@ def _queue(
     at_once: bool = False,
 ) -> Recorded:
     """Queue each answer for a new attempt, in a transaction that has locked the case."""
-    database, table, results = transactions.database, DeliveryStateTable, []
+    database, results = transactions.database, []
     for conversation, message_id, seq, sent_at, state_id in rows:
         # Replace its event: the sender may be about to delete it.
         key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
@@ -223,8 +223,6 @@ def _queue(
         EventTable.insert(key | times, kind=str(EventKind.ANSWER), tries=0).execute(database)
         if state_id is not None:
             results.append(DeliveryResult(seq, DeliveryState.QUEUED))
-            # A node of the previous release may make the attempt, and would not replace the hash.
-            table.update(recipient_hash=None).where(table.id == state_id).execute(database)
     return delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)
 
 

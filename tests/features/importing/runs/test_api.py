@@ -124,7 +124,9 @@ async def test_a_user_who_signs_in_reads_her_imported_history(tmp_path, monkeypa
             history = await call(here, "user", "/chatMsg/getHistoryChat/shop:42")
     assert [one["msg"] for one in history] == ["Where is order 2?", "It ships today."]
     ((summary,),) = TempSqlite(tmp_path).run("SELECT summary FROM import_run")
-    assert "site" not in json.loads(summary)["request"]  # the last release would refuse it
+    stored = json.loads(summary)
+    stored["site"] = stored["request"].pop("site")  # as earlier releases stored it
+    assert state._decode(json.dumps(stored)) == state._decode(summary)
 
 
 @pytest.mark.long

@@ -18,7 +18,7 @@ TEXTS = """
     UNION ALL SELECT msg, 'message', receiver, '' FROM scheduled_message
     UNION ALL SELECT msg, 'note', customer, ''
         FROM case_entry JOIN conversation ON conversation.id = conversation_id
-    UNION ALL SELECT en, 'reply', '', '' FROM saved_reply
+    UNION ALL SELECT texts, 'reply', '', '' FROM reply_translation
     UNION ALL SELECT new_values, 'setting', '', '' FROM audit WHERE action LIKE 'setting%'
 """
 # Snoozes and handovers have notes, whose marks reveal a repeat.

@@ -153,18 +153,12 @@ def _progress_columns(run: ImportRun, now_ms: int) -> dict[str, object]:
     return {
         "renewed_at": now_ms,
         "process": f"{os.getpid()} {_pid_namespace()}",
-        "summary": _encode(replace(run, error=None)),
+        "summary": msgspec.json.encode(replace(run, error=None)).decode(),
     }
 
 
-def _encode(run: ImportRun) -> str:
-    """Store the site beside the request, in which readers refuse fields that they don't know."""
-    summary = msgspec.to_builtins(run)
-    summary["site"] = summary["request"].pop("site")
-    return msgspec.json.encode(summary).decode()
-
-
 def _decode(text: str) -> ImportRun:
+    """Earlier releases stored the site beside the request."""
     summary = msgspec.json.decode(text)
     summary["request"].setdefault("site", summary.get("site", ""))
     return msgspec.convert(summary, ImportRun)

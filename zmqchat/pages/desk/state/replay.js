@@ -61,17 +61,17 @@ export class Replay {
   }
 
   /**
-   * @param {Checkpoint | undefined} first that of the WELCOME, if the node can replay
+   * @param {Checkpoint} first that of the WELCOME
    * @param {boolean} hasLists whether the last full load has finished
    * @returns {Promise<Gap | null> | null} null if the desk must reload
    */
   connected(first, hasLists) {
-    const lead = first ? getLead(first) : -Infinity;
+    const lead = getLead(first);
     // A node cannot tell that a checkpoint was ahead once the corrected clock has passed it.
     const last = lead < this.#lead - SET_BACK_MS ? null : this.#checkpoint;
     this.#lead = lead;
-    this.#checkpoint = first ?? null;
-    const canReplay = first && last && hasLists && this.#roster.names.length <= MAX_HELD_ROWS;
+    this.#checkpoint = first;
+    const canReplay = last && hasLists && this.#roster.names.length <= MAX_HELD_ROWS;
     return canReplay ? this.#run(last) : null;
   }
 

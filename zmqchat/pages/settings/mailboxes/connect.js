@@ -123,7 +123,7 @@ export class ConnectPage {
   /** @param {Values} values */
   async #create(values) {
     const card = new Card({ section: "mailbox", item: deriveId(values["address"]) });
-    await card.save({ ...values, enabled: false, trusted_server: null, conversation_per: "thread" });
+    await card.save({ ...values, enabled: false, trusted_server: null });
     // The first attempt had a mistyped address, unless it has passed the test.
     if (this.#card.item && !this.#card.values["enabled"]) await this.#card.delete();
     this.#card.update(card);
