@@ -1,8 +1,12 @@
 """The default of ``operators`` depends on whether a proxy ends TLS."""
 
+import json
+
 import pytest
+import yaml
 
 from tests.config.loading import load_text
+from zmqchat.config import as_json, as_yaml
 
 LOOPBACK = ["127.0.0.1", "::1"]
 NODES = "nodes: [{name: n1, http: '127.0.0.1:8001'}]\n"
@@ -24,4 +28,7 @@ OWN_TLS = f"{PUBLIC}tls: {{cert: chat.pem, key: chat.key}}\n"
     ],
 )
 def test_only_the_default_leaves_out_loopback(tmp_path, text, expected):
-    assert load_text(tmp_path, text).operator_networks == expected
+    config = load_text(tmp_path, text)
+    assert config.operator_networks == expected
+    assert json.loads(as_json(config))["operators"] == expected
+    assert yaml.safe_load(as_yaml(config))["operators"] == expected
