@@ -19,7 +19,6 @@ PATHS = {
     "rocket_chat": "/hooks/" + "r" * 24 + "/token",
     "discord": "/api/webhooks/1234/token?thread_id=7",
     "teams": "/powerautomate/automations/direct/workflows/ab/triggers/manual/paths/invoke?sig=t",
-    "teams_connector": "/webhookb2/a@b/IncomingWebhook/c/d",
     "feishu": "/open-apis/bot/v2/hook/token",
     "dingtalk": "/robot/send?access_token=token",
     "wecom": "/cgi-bin/webhook/send?key=token",
@@ -80,18 +79,15 @@ class IncomingWebhook(RequestHandler):
         assert len(body["text"]) <= 2000
         return self.slack(body)
 
-    def teams_connector(self, body):
+    def teams(self, body):
         (attachment,) = body["attachments"]
         card = attachment["content"]
         assert (body["type"], card["type"]) == ("message", "AdaptiveCard")
         assert attachment["contentType"] == "application/vnd.microsoft.card.adaptive"
         texts = [block["text"] for block in card["body"] if block["type"] == "TextBlock"]
         links = [action["url"] for action in card["actions"] if action["type"] == "Action.OpenUrl"]
-        return self.accept("\n".join(texts + links), "1")
-
-    def teams(self, body):
-        self.teams_connector(body)
         self.set_status(202)
+        return self.accept("\n".join(texts + links), None)
 
     def feishu(self, body):
         seconds = int(body.get("timestamp", 0))

@@ -116,7 +116,6 @@ async def test_wrong_signature_is_a_failure(tmp_path, service, code, signing_sec
         ("slack", 404, "Cannot POST /services/T012/B034/token", "no error code"),
         ("mattermost", 200, "<!doctype html><title>Sign in</title>", "no error code"),
         ("rocket_chat", 200, {"success": False}, "no error code"),
-        ("teams_connector", 200, "Teams endpoint returned HTTP error 429", "HTTP error 429"),
         ("feishu", 200, "", "no error code"),
         ("wecom", 200, {"errcode": 93000, "errmsg": "invalid webhook url"}, '"errcode": 93000'),
     ],

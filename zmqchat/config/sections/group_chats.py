@@ -62,7 +62,7 @@ class ChatService(enum.StrEnum):
 # Services are detected by URL path, since host names vary by region, tenant and installation.
 _PATH_ENDINGS = {
     ChatService.DISCORD: r"/api(/v\d+)?/webhooks/\d+/[^/]+(/slack)?",
-    ChatService.TEAMS: r"/(webhookb2|workflows/[^/]+/triggers)/.+",
+    ChatService.TEAMS: r"/workflows/[^/]+/triggers/.+",
     ChatService.FEISHU: r"/open-apis/bot/v2/hook/[^/]+",
     ChatService.DINGTALK: r"/robot/send",
     ChatService.WECOM: r"/cgi-bin/webhook/send",

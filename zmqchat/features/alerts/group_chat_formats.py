@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import hmac
-from http import HTTPStatus
 from typing import Any, NamedTuple
 from urllib.parse import urlencode, urlsplit
 
@@ -70,10 +69,8 @@ def build_body(secret: GroupChatSecret, message: GroupChatMessage, now_ms: int) 
             return {"msgtype": "text", "text": {"content": message.text}}
 
 
-def is_accepted(service: ChatService, status: int | None, response: str) -> bool:
+def is_accepted(service: ChatService, response: str) -> bool:
     """Whether the body of a 2xx response confirms the delivery."""
-    if service is ChatService.TEAMS:  # workflows return 202; connectors return "1" or an error
-        return status != HTTPStatus.OK or response in ("1", HTTPStatus.OK.phrase)
     try:
         fields = msgspec.json.decode(response, type=dict[str, object])
     except msgspec.DecodeError, RecursionError:

@@ -38,7 +38,7 @@ MAX_PREVIEW_BYTES = 600  # total size of the message previews of all listed cust
 
 MAX_RESPONSE_BYTES = 1000
 _HEADERS = {"Content-Type": "application/json; charset=utf-8"}
-_ERROR_CODE = re.compile(r'"(err)?code": ?-?\d+|HTTP error \d+|^[a-z_]{1,40}$')
+_ERROR_CODE = re.compile(r'"(err)?code": ?-?\d+|^[a-z_]{1,40}$')
 
 
 class GroupChatTransport:
@@ -144,7 +144,7 @@ class GroupChatTransport:
         client = self._internal_client if group_chat.internal else self._public_client
         attempt = self._health.begin(ServiceKind.GROUP_CHAT, group_chat.id)
         result = await client.send(build_url(secret, now_ms), build, MAX_RESPONSE_BYTES)
-        ok = result.ok and is_accepted(secret.service, result.status, result.response)
+        ok = result.ok and is_accepted(secret.service, result.response)
         result = replace(result, ok=ok)
         self._reporter.report(attempt, f"group chat {group_chat.id}", _summarize(result))
         return result
