@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from zmqchat.features.messengers.interface.loose_json import LooseJson
 from zmqchat.features.messengers.interface.updates import (
+    AccountFailure,
     ChangedMessage,
     NewMessage,
     OutsideFile,
@@ -20,11 +21,21 @@ from zmqchat.protocol.delivery import DeliveryState, FailureReason
 log = logging.getLogger(__name__)
 
 _FROM_CUSTOMER = 3  # other origins are events, and answers written in the WeCom app
+_ACCOUNT_FAILURES: dict[int | None, AccountFailure] = {
+    fail_type: AccountFailure(f"fail_type {fail_type}: {text}", problem)
+    for fail_type, problem, text in (
+        (1, "account", "the customer service account was deleted"),
+        (2, "restricted", "the app is turned off"),
+        (7, "restricted", "no WeChat Channels account is linked"),
+        (8, "restricted", "the company is not verified"),
+        (9, "restricted", "the company is not verified, and no WeChat Channels account is linked"),
+        (11, "restricted", "no member of the company has signed in to the WeCom app"),
+    )
+}
 _FAIL_TYPES: dict[int | None, FailureReason] = {
-    **dict.fromkeys((1, 2), FailureReason.UNAVAILABLE),  # the account or the app is off
+    **dict.fromkeys(_ACCOUNT_FAILURES, FailureReason.UNAVAILABLE),
     **dict.fromkeys((4, 5), FailureReason.WINDOW_CLOSED),
     6: FailureReason.QUOTA_USED,
-    **dict.fromkeys((7, 8, 9), FailureReason.UNAVAILABLE),  # the company is not verified
     10: FailureReason.BLOCKED,
 }
 # For each message type: the kind of its line, and the fields that the line lists.
@@ -85,7 +96,10 @@ def _read_event(event: LooseJson, time_ms: int) -> Update | None:
         fail_type = event["fail_type"].number
         log.warning("WeChat did not deliver an answer: fail_type %s", fail_type)
         reason = _FAIL_TYPES.get(fail_type, FailureReason.REFUSED)
-        return StatusUpdate(DeliveryState.FAILED, reason, message_id, message_id)
+        failure = _ACCOUNT_FAILURES.get(fail_type)
+        return StatusUpdate(
+            DeliveryState.FAILED, reason, message_id, message_id, account_failure=failure
+        )
     if kind == "user_recall_msg" and address and (message_id := event["recall_msgid"].text):
         return ChangedMessage(OutsideUser(address), message_id, None, time_ms)
     return None

@@ -12,6 +12,7 @@ from zmqchat.features.messengers.interface.errors import (
     UnconfirmedError,
 )
 from zmqchat.features.messengers.interface.loose_json import LooseJson
+from zmqchat.features.messengers.interface.updates import AccountFailure
 from zmqchat.protocol.delivery import FailureReason
 
 _TOO_FAST_FOR_CUSTOMER = 131056
@@ -43,6 +44,13 @@ class UnlistedRecipientError(RejectedError):
 
 def failure_reason(error: LooseJson) -> FailureReason:
     return _REASONS.get(error["code"].number, FailureReason.REFUSED)
+
+
+def to_account_failure(error: LooseJson) -> AccountFailure | None:
+    """Classify an error in a webhook. Return None unless it concerns the whole account."""
+    if (code := error["code"].number) not in _PROBLEMS:
+        return None
+    return AccountFailure(f"error {code}: {error['title'].text}", _PROBLEMS[code])
 
 
 def to_error(status: int, error: LooseJson) -> MessengerError:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from zmqchat.features.messengers.interface.loose_json import LooseJson
 from zmqchat.features.messengers.interface.updates import (
+    AccountFailure,
     AddressChange,
     ChangedMessage,
     NewMessage,
@@ -16,7 +17,7 @@ from zmqchat.features.messengers.interface.updates import (
     Unshown,
     Update,
 )
-from zmqchat.features.whatsapp.failures import failure_reason
+from zmqchat.features.whatsapp.failures import failure_reason, to_account_failure
 from zmqchat.protocol.delivery import DeliveryState
 
 log = logging.getLogger(__name__)
@@ -32,7 +33,7 @@ _STATES = {
 
 
 def read_updates(payload: LooseJson, number_id: str, now_ms: int) -> list[Update]:
-    """Return the messages to this number in the order of their times, and then the statuses."""
+    """Return the messages to this number in the order of their times, then statuses and errors."""
     messages: list[tuple[int, Update | None]] = []
     statuses: list[Update | None] = []
     for value in group_by_number(payload).get(number_id, ()):
@@ -41,6 +42,7 @@ def read_updates(payload: LooseJson, number_id: str, now_ms: int) -> list[Update
             user = _read_user(message, contact)
             messages.append((time_ms, _read_message(message, user, time_ms)))
         statuses += map(_read_status, value["statuses"])
+        statuses += map(_read_error, value["errors"])
     ordered = (update for _, update in sorted(messages, key=lambda pair: pair[0]))
     return [update for update in (*ordered, *statuses) if update]
 
@@ -171,11 +173,20 @@ def _describe_item(item: LooseJson) -> str:
 
 
 def _read_status(status: LooseJson) -> StatusUpdate | None:
-    state, reason = _STATES.get(status["status"].text), None
+    state = _STATES.get(status["status"].text)
     if state is None or not status["id"].text:
         return None
-    if state is DeliveryState.FAILED:
-        error = status["errors"].first
-        reason = failure_reason(error)
-        log.warning("WhatsApp did not deliver an answer: error %.200r", error.join("code", "title"))
-    return StatusUpdate(state, reason, status["biz_opaque_callback_data"].text, status["id"].text)
+    ids = (status["biz_opaque_callback_data"].text, status["id"].text)
+    if state is not DeliveryState.FAILED:
+        return StatusUpdate(state, None, *ids)
+    error = status["errors"].first
+    log.warning("WhatsApp did not deliver an answer: error %.200r", error.join("code", "title"))
+    return StatusUpdate(
+        state, failure_reason(error), *ids, account_failure=to_account_failure(error)
+    )
+
+
+def _read_error(error: LooseJson) -> AccountFailure | None:
+    """Read an error that belongs to no message."""
+    log.warning("WhatsApp reported error %.200r", error.join("code", "title"))
+    return to_account_failure(error)

@@ -65,6 +65,7 @@ class WhatsAppMessenger(Messenger):
         is_untried=True,
     )
     pace = Pace(account_interval_s=1 / 80, customer_interval_s=6, customer_burst=45)
+    reports_deliveries = True
 
     @classmethod
     def identify(cls, values: Mapping[str, str], /) -> str:

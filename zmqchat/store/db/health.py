@@ -1,7 +1,8 @@
 """The health record of each outside service: its last success, and its last failure.
 
-A service has two *stages*, which fail and recover separately. A probe, which connects but delivers
+A service has *stages*, which fail and recover separately. A probe, which connects but delivers
 nothing, proves only the connection: a webhook that answers every event with 500 stays failing.
+Likewise, an accepted request does not prove its outcome: WhatsApp can refuse the message later.
 """
 
 from __future__ import annotations
@@ -94,6 +95,7 @@ class Stage(enum.StrEnum):
 
     CONNECTION = "connection"  # everything that a probe tries
     DELIVERY = "delivery"
+    OUTCOME = "outcome"  # what the service reports after it has accepted a delivery
 
 
 class HealthRecord(NamedTuple):
@@ -258,6 +260,29 @@ def store_result(
         _store(transactions.database, _Result(service, stage, "", cause, 0, 0), now_ms)
 
 
+def fail_outcome(
+    database: Database, service: ServiceId, fingerprint: str, cause: Cause, now_ms: int
+) -> None:
+    """Store a failure in the open transaction of its report. Only `recover_outcome` ends it.
+
+    `HealthRecorder` would delay the write, so the results of two nodes could change their order.
+    """
+    _store(database, _Result(service, Stage.OUTCOME, fingerprint, cause, None, 0), now_ms)
+
+
+def recover_outcome(database: Database, service: ServiceId) -> None:
+    """End a failure in an open transaction. Without one, this neither writes nor locks."""
+    for (row_id,) in _select_failing_outcome(database, str(service.kind), service.item):
+        update_row(database, ServiceHealthTable, row_id, {"failing_since": None})
+
+
+@PreparedQuery
+def _select_failing_outcome(kind: str, item: str) -> Any:
+    table = ServiceHealthTable
+    row = _matches(ServiceId(kind, item), Stage.OUTCOME)
+    return table.select(table.id).where(row, table.failing_since > 0)
+
+
 def _store(database: Database, result: _Result, at_ms: int) -> None:
     table, row = ServiceHealthTable, _matches(result.service, result.stage)
     empty = HealthRecord(result.fingerprint)._asdict()
@@ -295,7 +320,6 @@ def _changed_values(result: _Result, at_ms: int) -> dict[str, Any]:
             "failing_since": fn.COALESCE(table.failing_since, at_ms),
             "cause": clean_cause(str(result.cause)),
             "cause_code": str(result.cause.code) if isinstance(result.cause, CodedCause) else "",
-            "coded_at": at_ms,
         }
     if result.duration_s is None:
         return {"failing_since": None}

@@ -121,7 +121,7 @@ class Talk:
         def apply(transactions):
             with transactions.write() as now_ms:
                 update = StatusUpdate(DeliveryState(state), **fields)
-                return statuses.apply(transactions, now_ms, channel, [update])
+                return statuses.apply(transactions, now_ms, channel, [update]).effects
 
         return await self.store.write(apply)
 

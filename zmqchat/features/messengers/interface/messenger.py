@@ -35,6 +35,7 @@ class Messenger(abc.ABC):
     kind: ClassVar[MessengerKind]
     pace: ClassVar[Pace] = Pace()
     is_repeatable: ClassVar[bool] = False  # whether the service ignores a repeated `AnswerPart.id`
+    reports_deliveries: ClassVar[bool] = False  # otherwise acceptance ends an `AccountFailure`
 
     def __init__(self, context: MessengerContext) -> None:
         self.context = context

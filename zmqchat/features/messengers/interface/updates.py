@@ -63,6 +63,13 @@ class ChangedMessage(msgspec.Struct, frozen=True, tag=True):
     changed_at_ms: int
 
 
+class AccountFailure(msgspec.Struct, frozen=True, tag=True):
+    """The account cannot send. Its health fails until an answer is delivered."""
+
+    text: str  # for an operator; without secrets or customer data
+    problem: str  # as in `OutageError`
+
+
 class StatusUpdate(msgspec.Struct, frozen=True, tag=True):
     """What became of a part of an answer, which either of its ids identifies."""
 
@@ -71,6 +78,7 @@ class StatusUpdate(msgspec.Struct, frozen=True, tag=True):
     part_id: str = ""
     outside_id: str = ""
     address: str = ""  # needed only if outside ids repeat between customers
+    account_failure: AccountFailure | None = None  # if that is why the part has failed
 
 
 class BlockUpdate(msgspec.Struct, frozen=True, tag=True):
@@ -87,7 +95,7 @@ class AddressChange(msgspec.Struct, frozen=True, tag=True):
     user: OutsideUser
 
 
-Update = NewMessage | ChangedMessage | StatusUpdate | BlockUpdate | AddressChange
+Update = NewMessage | ChangedMessage | StatusUpdate | BlockUpdate | AddressChange | AccountFailure
 
 
 class Polled(NamedTuple):

@@ -9,6 +9,7 @@ import re
 from msgspec.structs import replace
 
 from zmqchat.features.messengers.interface.updates import (
+    AccountFailure,
     AddressChange,
     BlockUpdate,
     ChangedMessage,
@@ -43,6 +44,8 @@ def is_valid_id(text: str) -> bool:
 
 
 def clean(store: Store, source: SourceAccount, update: Update) -> CleanUpdate:
+    if isinstance(update, AccountFailure):
+        return update
     if isinstance(update, StatusUpdate):
         ids = (update.part_id, update.outside_id, update.address)
         return update if all(is_valid_id(one) for one in ids if one) else None

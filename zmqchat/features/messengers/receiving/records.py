@@ -7,6 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.features.messengers.interface.updates import (
+    AccountFailure,
     AddressChange,
     BlockUpdate,
     OutsideFile,
@@ -47,7 +48,8 @@ class Written(msgspec.Struct, frozen=True, omit_defaults=True):
         return self.key != self.message_key
 
 
-CleanUpdate = Written | StatusUpdate | BlockUpdate | AddressChange | None  # None is unusable
+# None is unusable.
+CleanUpdate = Written | StatusUpdate | BlockUpdate | AddressChange | AccountFailure | None
 
 
 class ReceivedUpdate(NamedTuple):

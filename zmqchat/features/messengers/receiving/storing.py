@@ -6,7 +6,14 @@ from collections.abc import Iterator, Sequence
 
 from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.messengers.interface.updates import AddressChange, BlockUpdate, StatusUpdate
+from zmqchat.features.messengers.accounts import causes
+from zmqchat.features.messengers.interface.context import AccountProblem
+from zmqchat.features.messengers.interface.updates import (
+    AccountFailure,
+    AddressChange,
+    BlockUpdate,
+    StatusUpdate,
+)
 from zmqchat.features.messengers.receiving import queries
 from zmqchat.features.messengers.receiving.appending import MessageAppender
 from zmqchat.features.messengers.receiving.customers import LockedCustomer, LockedCustomers
@@ -20,9 +27,12 @@ from zmqchat.features.messengers.receiving.records import (
 from zmqchat.features.messengers.sending import statuses
 from zmqchat.store.channels import addresses, receipts
 from zmqchat.store.database import Store
+from zmqchat.store.db import health
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.health import ServiceId, ServiceKind
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.messages.delivery_rules import ARRIVED
 from zmqchat.store.messages.delivery_states import Recorded
 
 
@@ -65,6 +75,9 @@ class IntakeTransaction:
         self._now_ms = now_ms
         self._channel = source.channel
         self._new_keys: set[str] = set()
+        self._sending = ServiceId(ServiceKind.MESSENGER_OUT.value, source.id)
+        self._fingerprint = store.health.fingerprints.get(self._sending, "")
+        self._outcomes: list[AccountFailure | None] = []  # None for a delivery
 
     def receive(self, updates: Sequence[CleanUpdate], position: str | None) -> None:
         _check_hold(self._database)
@@ -78,6 +91,7 @@ class IntakeTransaction:
         self.messages.flush()
         self.customers.save()
         self.messages.reply()
+        self._store_outcome()
         self.results = list(map(self._add_seqs, updates, results, strict=False))
 
     def complete(self, entry: queries.BacklogEntry) -> None:
@@ -100,14 +114,34 @@ class IntakeTransaction:
         if isinstance(update, Written):
             return self._write(update)
         if isinstance(update, StatusUpdate):
-            effects = statuses.apply(self._transactions, self._now_ms, self._channel, [update])
-            self.deliveries += effects.items()
-            return next(map(ReceivedUpdate, effects), IGNORED)
+            return self._apply_status(update)
+        if isinstance(update, AccountFailure):
+            self._outcomes.append(update)
+            return ReceivedUpdate()
         if isinstance(update, AddressChange):
             customer = self.customers.find_and_update(update.user)
         elif update is not None and (customer := self.customers.by_address.get(update.address)):
             self.customers.note_block(customer, update)
         return ReceivedUpdate(customer.name) if customer else IGNORED
+
+    def _apply_status(self, update: StatusUpdate) -> ReceivedUpdate:
+        applied = statuses.apply(self._transactions, self._now_ms, self._channel, [update])
+        self.deliveries += applied.effects.items()
+        if applied.has_news and (update.account_failure or update.state in ARRIVED):
+            self._outcomes.append(update.account_failure)
+        return next(map(ReceivedUpdate, applied.effects), IGNORED)
+
+    def _store_outcome(self) -> None:
+        """Record the latest one in the account's health, whose row is locked after all others."""
+        if not self._outcomes:
+            return
+        if failure := self._outcomes[-1]:
+            cause = causes.to_cause(AccountProblem(failure.text, failure.problem))
+            health.fail_outcome(
+                self._database, self._sending, self._fingerprint, cause, self._now_ms
+            )
+        else:
+            health.recover_outcome(self._database, self._sending)
 
     def _write(self, written: Written) -> ReceivedUpdate:
         if written.key not in self._new_keys:

@@ -22,7 +22,7 @@ from zmqchat.protocol.channels import ChannelStatus
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.db.health import ServiceId, ServiceKind, recover_outcome
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
 
 GATHER_MS = 2000
@@ -40,6 +40,7 @@ class MessengerChannel:
         self.messenger = messenger
         self._store, self._now_ms = context.store, context.now_ms
         self._config = messenger.context.config
+        self._service = ServiceId(ServiceKind.MESSENGER_OUT, self._config.id)
         self._public_name = public_name
         self._calls = MessengerCalls(messenger, self._store.health)
         self.gate = self._calls.gate
@@ -53,8 +54,9 @@ class MessengerChannel:
     def read_status(self, database: Database) -> ChannelStatus:
         if not self._config.enabled:
             return ChannelStatus.PAUSED
-        service = ServiceId(ServiceKind.MESSENGER_OUT, self._config.id)
-        has_failed = self.messenger.context.problem or is_failing(database, self._store, service)
+        has_failed = self.messenger.context.problem or is_failing(
+            database, self._store, self._service
+        )
         return ChannelStatus.FAILING if has_failed else ChannelStatus.READY
 
     def check_address(self, text: str) -> str:
@@ -84,12 +86,19 @@ class MessengerChannel:
         await handover.begin(plan.begin, is_repeatable=self.messenger.is_repeatable)
         customer = plan.address.customer
         result, outside_id = await self._calls.call(customer, self.messenger.send(part))
-        step = functools.partial(plan.finish, result, outside_id)
+        step = functools.partial(self._finish, plan, result, outside_id)
         if result.state is DeliveryState.SENT and not plan.is_last:
             result = CONTINUE
         elif self.messenger.is_repeatable:
             result = retry_unknown(result)
         return result._replace(step=step)
+
+    def _finish(
+        self, plan: Departure, result: HandoverResult, outside_id: str, database: Database
+    ) -> None:
+        is_accepted = plan.finish(result, outside_id, database)
+        if is_accepted and not self.messenger.reports_deliveries:
+            recover_outcome(database, self._service)
 
     async def _prepare(self, plan: Departure) -> AnswerPart | HandoverResult:
         """Build the part and upload its file, or return why that has failed."""

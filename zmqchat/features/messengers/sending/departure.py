@@ -61,7 +61,8 @@ class Departure(NamedTuple):
         if is_new:
             self._count(database, self.cost)
 
-    def finish(self, result: HandoverResult, outside_id: str, database: Database) -> None:
+    def finish(self, result: HandoverResult, outside_id: str, database: Database) -> bool:
+        """Store the result. Return whether the part is accepted, and has not failed meanwhile."""
         found = (self._find(database, answer) for answer in self.answers)
         parts = [part for part in found if part and part.part_id == self.part_id]
         had_no_effect = result.state in (DeliveryState.QUEUED, DeliveryState.FAILED)
@@ -77,6 +78,8 @@ class Departure(NamedTuple):
             has_not_written = table.last_received_at == address.last_received_at
             update = table.update(is_blocked=True)
             update.where(table.customer == address.customer, has_not_written).execute(database)
+        has_failed = any(part.state == DeliveryState.FAILED for part in parts)
+        return result.state is DeliveryState.SENT and not has_failed
 
     def _find(self, database: Database, answer: QueuedAnswer) -> SentPart | None:
         parts = sent_parts.read(database, self.address.customer, answer.message.seq)

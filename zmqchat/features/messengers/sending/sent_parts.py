@@ -94,13 +94,14 @@ def _matches(part: SentPart) -> Any:
 
 def report(
     database: Database, part: SentPart, state: DeliveryState, reason: str | None, outside_id: str
-) -> None:
-    """Store what the messenger says about a part. Its state never moves back."""
+) -> bool:
+    """Store what the messenger says about a part, and return whether its state has advanced."""
     after = advance(part.progress, Progress(state, reason, part.attempt))
     outside_id = part.outside_id or clean_id(outside_id)
     if (after, outside_id) != (part.progress, part.outside_id):
         reason = after.reason and str(after.reason)
         change(database, part, state=str(after.state), reason=reason, outside_id=outside_id)
+    return after.state != part.state
 
 
 def clean_id(outside_id: str) -> str:

@@ -13,6 +13,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages.delivery_rules import ARRIVED
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.models.channels import ChannelAddressTable
@@ -27,10 +28,17 @@ class _FoundPart(NamedTuple):
     part_id: str
 
 
+class AppliedStatuses(NamedTuple):
+    """The result of `apply`. Neither a repeated status is news, nor reading after a delivery."""
+
+    effects: dict[str, Recorded]  # by customer
+    has_news: bool
+
+
 def apply(
     transactions: Transactions, now_ms: int, channel: str, updates: Iterable[StatusUpdate]
-) -> dict[str, Recorded]:
-    """Store statuses in an open transaction, and return the effects by customer.
+) -> AppliedStatuses:
+    """Store statuses in an open transaction.
 
     Statuses of parts that this channel has not sent are ignored.
     """
@@ -40,22 +48,28 @@ def apply(
         for found in _find(database, channel, update):
             by_customer.setdefault(found.customer, []).append((found, update))
     effects = {}
+    has_news = False
     for customer in sorted(by_customer):  # all nodes lock in the same order
         lock_case(database, customer)
         for found, update in by_customer[customer]:
-            _store(database, found, update)
+            has_news |= _store(database, found, update)
         results = _sum_up(database, customer, {found.seq for found, _ in by_customer[customer]})
         kind = get_kind(customer)
         effects[customer] = delivery_states.apply(transactions, now_ms, customer, kind, results)
-    return effects
+    return AppliedStatuses(effects, has_news)
 
 
-def _store(database: Database, found: _FoundPart, update: StatusUpdate) -> None:
+def _store(database: Database, found: _FoundPart, update: StatusUpdate) -> bool:
+    """Return whether the status is news."""
     is_failed = update.state is DeliveryState.FAILED
     reason = (update.reason or FailureReason.REFUSED) if is_failed else None
     for part in sent_parts.read(database, found.customer, found.seq):
         if part.part_id == found.part_id:
-            sent_parts.report(database, part, update.state, reason, update.outside_id)
+            has_advanced = sent_parts.report(
+                database, part, update.state, reason, update.outside_id
+            )
+            return has_advanced and part.state not in ARRIVED
+    return False
 
 
 def _sum_up(database: Database, customer: str, seqs: Iterable[int]) -> list[DeliveryResult]:
