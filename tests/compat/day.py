@@ -58,10 +58,13 @@ class Day:
         assert response["status"] == status, (path, response)
         self.responses[f"{len(self.responses)}: {path}"] = response
 
+    async def add_visitor(self, name):
+        self.people[name] = await visitor(self.url, name.title())
+        self.customers[name] = self.people[name].user
+
     async def write(self, customer, text, **fields):
         if customer not in self.people:
-            self.people[customer] = await visitor(self.url, customer.title())
-            self.customers[customer] = self.people[customer].user
+            await self.add_visitor(customer)
         await self.post(customer, "/api/messages", msg=text, **fields)
 
     async def answer(self, who, customer, text, **fields):

@@ -15,23 +15,21 @@ PARAMETERS = {
     "mailbox": "trade",
     "id": "draft-answer",
 }
-DAYS = "from=2026-12-20&to=2027-01-04"  # when the stores were written
-PERIOD = f"{DAYS}&counting=team&incoming=1"  # the last release needs these for the page's figures
-FIGURES = ("conversations", "unanswered", "wait")  # "target" also lists overdue waits now
+DAYS = "from=2026-12-20&to=2027-01-09"  # when the stores were written
+FIGURES = ("conversations", "unanswered", "wait", "target")
 QUERIES = {
     "/api/conversations": [
         *(f"list={name}" for name in ("waiting", "snoozed", "mine", "all")),
         "filter=status:blocked",
     ],
-    "/api/customers/{user}": ["", "record=1", "record=1&allAccounts=1"],
+    "/api/customers/{user}": ["", "record=1"],
     "/api/letter-defaults": ["mailbox=trade"],
     "/api/notifications": ["", "grouped=1"],
     "/api/numbers": [DAYS],
-    "/api/numbers/conversations": [f"{PERIOD}&figure={name}" for name in FIGURES],
-    "/api/numbers/groups": [f"{PERIOD}&by={by}" for by in ("agent", "channel")],
-    "/api/numbers/now": ["", "counting=team"],
-    "/api/numbers/overview": [PERIOD],
-    "/api/ratings": [PERIOD],
+    "/api/numbers/conversations": [f"{DAYS}&figure={name}" for name in FIGURES],
+    "/api/numbers/groups": [f"{DAYS}&by={by}" for by in ("agent", "channel")],
+    "/api/numbers/overview": [DAYS],
+    "/api/ratings": [DAYS],
     "/api/search": ["q=Leuchte", "q=blue"],
 }
 # They describe the answering node, or need a secret link or an id.

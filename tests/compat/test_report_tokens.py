@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from tests.support.accounts import ask, bearer
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 from tests.support.releases import by_release, run
 
@@ -18,9 +18,7 @@ def get(url, token):
 
 def test_a_released_token_reads_only_figures_until_it_is_revoked(tmp_path, last_release):
     own_argv = by_release(last_release, ["n2"])
-    with ClusterProcesses(
-        tmp_path, own_argv=own_argv, auth={"mode": "accounts"}, mesh=MESH_WITH_KEYS
-    ) as cluster:
+    with ClusterProcesses(tmp_path, own_argv=own_argv, auth={"mode": "accounts"}) as cluster:
         command = ("token", "create", "weekly", "--reports", f"--config={cluster.config_file}")
         token = run(last_release, "-m", "zmqchat", *command).strip()
 

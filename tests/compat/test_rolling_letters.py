@@ -28,7 +28,7 @@ from tests.features.email.model.sink import Sink
 from tests.store.stores import TempSqlite
 from tests.support.accounts import address_for, ask, connected_at, data_of, sign_in
 from tests.support.client import until
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.releases import LAST, by_release
 from zmqchat.protocol.client_events import Key
 
@@ -112,12 +112,7 @@ async def test_letters_arrive_whole_and_programs_get_the_same_responses(
     upgraded = set()
     own_argv = by_release(last_release, upgraded, **garage_server.variables)
     cluster = ClusterProcesses(
-        tmp_path,
-        own_argv=own_argv,
-        database=db.url,
-        files=stored_files,
-        mesh=MESH_WITH_KEYS,
-        **FILE,
+        tmp_path, own_argv=own_argv, database=db.url, files=stored_files, **FILE
     )
     with Sink() as sink, cluster:
         anna = Agent(cluster, await sign_in(cluster.urls[0], "anna"))
@@ -203,9 +198,7 @@ class Typist:
 async def test_people_write_drafts_throughout_the_upgrade(tmp_path, unmigrated_db, last_release):
     upgraded, stopping, over = set(), [], asyncio.Event()
     options = {"own_argv": by_release(last_release, upgraded), "database": unmigrated_db.url}
-    with ClusterProcesses(
-        tmp_path, keep_ports=True, mesh=MESH_WITH_KEYS, **options, **FILE
-    ) as cluster:
+    with ClusterProcesses(tmp_path, keep_ports=True, **options, **FILE) as cluster:
         people = await add_staff(last_release, cluster)
         typists = [Typist(cluster, person, stopping) for person in people.values()]
 

@@ -8,7 +8,7 @@ from tests.compat.staff import add_staff
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, bearer, data_of
 from tests.support.client import until
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.releases import by_release, run
 from zmqchat.config import Config
 from zmqchat.config.targets import DeadlineRules
@@ -31,7 +31,7 @@ def read_targets(db, *times):
 async def test_a_new_node_records_the_changes_of_others(tmp_path, last_release):
     db, upgraded, times = TempSqlite(tmp_path), set(), []
     own_argv = by_release(last_release, upgraded)
-    file = {"database": db.url, "mesh": MESH_WITH_KEYS, "auth": {"mode": "accounts"}}
+    file = {"database": db.url, "auth": {"mode": "accounts"}}
     with ClusterProcesses(tmp_path, own_argv=own_argv, **file) as cluster:
         root = (await add_staff(last_release, cluster))["root"]
 
@@ -63,7 +63,7 @@ async def test_a_new_node_records_the_changes_of_others(tmp_path, last_release):
 
 async def test_an_old_node_keeps_a_team_with_fields_and_targets(tmp_path, last_release):
     db, upgraded = TempSqlite(tmp_path), set()
-    file = {"database": db.url, "mesh": MESH_WITH_KEYS, "auth": {"mode": "accounts"}}
+    file = {"database": db.url, "auth": {"mode": "accounts"}}
     with ClusterProcesses(tmp_path, own_argv=by_release(last_release, upgraded), **file) as cluster:
         staff = await add_staff(last_release, cluster)
         cluster.stop("n1")
@@ -76,8 +76,6 @@ async def test_an_old_node_keeps_a_team_with_fields_and_targets(tmp_path, last_r
 
         new_keys = {"fields": ["Plan = Enterprise"], "targets.chat_s": 900}
         await call("n1", "/api/settings/team/vip", {"changes": {"name": "VIP"} | new_keys})
-        # The last release shows a team without members to everybody.
-        await call("n1", "/api/teams/vip/members", {"user": "root", "member": True})
         routing = {"visibility": "teams", "default_team": "vip"}
         await call("n1", "/api/settings/routing/-", {"changes": routing})
         await call("n2", "/api/settings/team/vip", {"changes": {"name": "Key accounts"}})

@@ -1,4 +1,4 @@
-"""A node of the last release copes with a webhook that has selected the kind ``case``."""
+"""Nodes of the last release and of this version share a webhook's settings and its queue."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from tests.outbound.hooks import Hook
 from tests.store.stores import TempSqlite, draft, opened, store_draft
 from tests.support.accounts import ask, data_of
 from tests.support.client import eventually, until
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.releases import by_release
 from zmqchat.features.labels import queries as labels
 from zmqchat.protocol.webhooks import EventKind
@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 async def test_an_old_node_keeps_the_selection_and_delivers_the_queue(tmp_path, last_release):
     db, upgraded, hook = TempSqlite(tmp_path), set(), Hook(tmp_path)
-    file = {"database": db.url, "mesh": MESH_WITH_KEYS, "auth": {"mode": "accounts"}}
+    file = {"database": db.url, "auth": {"mode": "accounts"}}
     file["webhooks"] = [hook.settings()]
     with ClusterProcesses(tmp_path, own_argv=by_release(last_release, upgraded), **file) as cluster:
         root = (await add_staff(last_release, cluster))["root"]
@@ -37,7 +37,7 @@ async def test_an_old_node_keeps_the_selection_and_delivers_the_queue(tmp_path, 
         upgraded.add("n1")
         cluster.start("n1")
         await change("n1", url="https://crm.example/events", events=["edited", "case"])
-        await eventually(lambda: read("n2"), [(["edited"], False)])
+        await eventually(lambda: read("n2"), [(["edited", "case"], False)])
         await change("n2", paused=True)
         await eventually(lambda: read("n1"), [(["edited", "case"], True)])
 

@@ -11,7 +11,7 @@ from tests.compat.reads import released_reads
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.dates import believe
 from tests.support.processes import PATIENCE_S, ROOT
 from tests.support.releases import LAST, by_release, run
@@ -31,7 +31,7 @@ def cluster(tmp_path_factory, last_release, stored_files, garage_server):
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
     file |= {"assist": {"internal": True}, "orders": {"internal": True}}
     file["messenger_urls"] = NO_MESSENGERS
-    file |= {"files": stored_files, "mesh": MESH_WITH_KEYS}
+    file["files"] = stored_files
     own_argv = by_release(last_release, {"n2"}, **garage_server.variables)
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started

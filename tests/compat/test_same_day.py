@@ -8,7 +8,7 @@ import pytest
 from tests.compat.day import day_on
 from tests.compat.differences import differences
 from tests.compat.intended import upgraded_response
-from tests.compat.reads import DAYS, PERIOD, released_reads
+from tests.compat.reads import DAYS, released_reads
 from tests.support.client import eventually
 from tests.support.processes import ROOT
 from tests.support.releases import LAST, unpack
@@ -20,6 +20,7 @@ CLOCKS = {"succeededAt"}  # a health record adds the time since it was queued, w
 
 async def use_scoped_tokens(day):
     await day.add_token("crm", "read", "send")
+    await day.add_token("shipping", "send")
     await day.add_token("laptop", "read", "draft", user="anna")
     await day.write("kim", "Has my order left?")
     await day.answer("crm", "kim", "It has shipped.", interim=True)
@@ -105,6 +106,41 @@ async def use_bot(day):
     await day.answer("anna", "hal", "We replace it.")
 
 
+async def serve_key_account(day):
+    """A field selects the team, its target changes later, and a promise outlasts its snooze."""
+    team = {"name": "Key accounts", "fields": ["Plan = Enterprise"], "targets.chat_s": 60}
+    await day.post("root", "/api/settings/team/vip", changes=team)
+    await day.add_visitor("uma")
+    await day.post("crm", "/api/customers/uma", fields={"Plan": "Enterprise"})
+    await day.write("uma", "Our account is locked.")
+    await day.answer("anna", "uma", "We are working on it.")
+    await day.post("root", "/api/settings/team/vip", changes={"targets.chat_s": 900})
+    await day.act("anna", "uma", "snooze", until="2026-12-24T09:00:00Z")
+    await day.write("uma", "Any news?")
+    await day.act("anna", "uma", "done", status=409)
+    await day.act("anna", "uma", "done", seq=3)
+    await day.act("anna", "uma", "reopen")
+    case = (await day.ask("anna", "/api/conversations/uma/entries"))["case"]
+    assert (case["team"], "promisedUntil" in case) == ("vip", True)
+
+
+async def write_to_all(day):
+    accounts = [day.customers[name] for name in ("ada", "uma", "fay")]  # done, open and blocked
+    await day.post("anna", "/api/notices/preview", clientId="outage", conversations=accounts)
+    messages = [{"conversation": one, "msg": "It works again."} for one in accounts]
+    for _ in ("first", "repeated"):
+        await day.post("anna", "/api/notices", clientId="outage", messages=messages)
+    await day.answer("shipping", "uma", "It has shipped.")
+
+
+async def correct_and_forget(day):
+    await day.write("val", "Do you repair kites?")
+    for address in ("val@hmoe.example", "val@home.example"):
+        await day.post("val", "/api/customers/val", email=address)
+    await day.post("val", "/api/customers/val/forget")
+    await day.write("val", "Are you there?", status=401)
+
+
 async def handle_mail(day):
     await day.receive_mail("ida", "Do you sell tents?")
     content = {"kind": "answer", "conversation": day.customers["ida"], "msg": "We do."}
@@ -141,19 +177,21 @@ async def compare(release, folder, play):
 async def test_every_change_and_read_gives_the_same_values(tmp_path):
     async def play(day):
         await hand_over(day)
-        for part in (use_scoped_tokens, answer_questions, organise_work, use_bot, handle_mail):
+        for part in (use_scoped_tokens, answer_questions, organise_work, use_bot):
+            await part(day)
+        for part in (serve_key_account, write_to_all, correct_and_forget, handle_mail):
             await part(day)
         day.wait(60)
         await eventually(
             lambda: day.ask("root", "/api/search?q=moved"), lambda got: "jon" in str(got)
         )
-        await day.post("crm", "/api/conversation-search", q="parcel", filters=["status:open"])
-        wide = "/api/conversation-search?matching=wide"
+        search = "/api/conversation-search"
+        await day.post("crm", search, q="parcel", filters=["status:open"])
         for q in ("dov parcel", "C-90210"):  # names and fields are indexed after the messages
             await eventually(
-                lambda q=q: day.ask("crm", wide, {"q": q}), lambda got: got["data"]["matches"]
+                lambda q=q: day.ask("crm", search, {"q": q}), lambda got: got["data"]["matches"]
             )
-            await day.post("crm", wide, q=q)
+            await day.post("crm", search, q=q)
         reads = {
             path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
         }
@@ -174,7 +212,7 @@ async def test_a_bots_handover_gives_the_same_figures(tmp_path):
         await day.act("bot", "ada", "give", to="anna")
         await day.answer("anna", "ada", "In Rome.")
         day.wait(60)
-        path = f"/api/numbers/overview?{PERIOD}"
+        path = f"/api/numbers/overview?{DAYS}"
         figures = await day.ask("root", path)
         assert figures["data"]["total"]["answers"] == 1
         return {path: figures}

@@ -22,7 +22,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import ROOT, ZMQCHAT, wait_until
 from tests.support.releases import by_release, run
 from tests.system.conversations import read, write
@@ -70,7 +70,7 @@ async def test_upgrade_is_invisible_to_users(tmp_path, unmigrated_db, last_relea
         await crowd.restart(name)
 
     own_argv = by_release(last_release, upgraded)
-    settings = SETTINGS | {"database": unmigrated_db.url, "mesh": MESH_WITH_KEYS}
+    settings = SETTINGS | {"database": unmigrated_db.url}
     with ClusterProcesses(tmp_path, own_argv=own_argv, keep_ports=True, **settings) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(WRITERS, 0)
@@ -109,29 +109,11 @@ async def test_upgrade_is_invisible_to_users(tmp_path, unmigrated_db, last_relea
         await crowd.stop()
 
 
-async def test_without_keys_messages_arrive_through_the_database(tmp_path, last_release) -> None:
-    """The last release neither seals nor opens frames."""
-    own_argv = by_release(last_release, {"n2"})
-    with ClusterProcesses(tmp_path, own_argv=own_argv, is_connected=False) as cluster:
-        for number, (customer_at, desk_at) in enumerate(itertools.permutations(cluster.urls)):
-            desk = await V1Client(DESK).start(desk_at)
-            await desk.wait_for(Key.WELCOME)
-            customer = await V1Client(f"u{number}").start(customer_at)
-            for turn in range(2):
-                await customer.say(f"question {number}.{turn}")
-                await _told(desk, Key.MESSAGE, f"question {number}.{turn}")
-                await desk.say(f"answer {turn}", customer.user)
-                await _told(customer, Key.MESSAGE, f"answer {turn}")
-            await customer.close()
-            await desk.close()
-        assert [cluster.peers_of(name) for name in cluster.nodes] == [0, 0]
-
-
 async def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None:
     """Credentials issued to a browser or a bot by either version are valid on the other."""
     own_argv = by_release(last_release, {"n2"})
     auth = {"mode": "accounts"}
-    with ClusterProcesses(tmp_path, own_argv=own_argv, auth=auth, mesh=MESH_WITH_KEYS) as cluster:
+    with ClusterProcesses(tmp_path, own_argv=own_argv, auth=auth) as cluster:
         add_people(f"sqlite:///{cluster.database}")
         command = ("-m", "zmqchat", "token", "create", "faq")
         token = run(last_release, *command, "--config", str(cluster.config_file))
@@ -149,7 +131,7 @@ def test_status_and_doctor_report_only_the_version(tmp_path: Path, last_release:
     """The releases may hash the same configuration differently."""
     outputs: list[str] = []
     own_argv = by_release(last_release, {"n2"})
-    with ClusterProcesses(tmp_path, own_argv=own_argv, mesh=MESH_WITH_KEYS) as cluster:
+    with ClusterProcesses(tmp_path, own_argv=own_argv, mesh={"keys": ["5e" * 32]}) as cluster:
 
         def names_version(source: Path, command: str) -> bool:
             """On a busy machine, a node may not respond in time."""

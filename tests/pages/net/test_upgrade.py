@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Page, Response, Route, expect
 
 from tests.support.browser.pages import Windows
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.database_clusters import HAPROXY, is_listening
 from tests.support.ports import free_ports
 from tests.support.processes import Process, wait_until
@@ -60,9 +60,7 @@ def entrances(source: Path, tmp_path: Path, windows: Windows) -> Iterator[dict[s
     urls = [f"http://127.0.0.1:{port}" for port in ports]
 
     own_argv = by_release(source, {"n2"})
-    with ClusterProcesses(
-        tmp_path, own_argv=own_argv, allowed_origins=urls, mesh=MESH_WITH_KEYS
-    ) as cluster:
+    with ClusterProcesses(tmp_path, own_argv=own_argv, allowed_origins=urls) as cluster:
         old, new = (url.removeprefix("http://") for url in cluster.urls)
         text = BALANCER.format(old=old, new=new)
         for port, (documents, files) in zip(ports, WAYS.values(), strict=True):

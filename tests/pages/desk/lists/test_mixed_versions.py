@@ -11,7 +11,6 @@ from playwright.sync_api import expect
 from tests.support.browser.pages import unpin
 from tests.support.browser.sites import Widget, shop_and_cluster, who
 from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import MESH_WITH_KEYS
 from tests.support.processes import wait_until
 from tests.support.releases import LAST, by_release, unpack
 from tests.support.waits import StoredWait, store_waits
@@ -50,8 +49,6 @@ def set_up_teams(staff, admins, seats):
     for seat in seats:
         membership = {"user": seat.user, "member": True, "lead": seat is seats[-1]}
         admin.request("/api/teams/support/members", membership)
-    # An old node shows a team without members to all agents.
-    admin.request("/api/teams/sales/members", {"user": staff.hire("Sara"), "member": True})
     routing = {"default_team": "support", "visibility": "teams"}
     admin.request("/api/settings/routing/-", {"changes": routing})
     admins[OLD].request("/api/teams")  # makes that node reload its settings
@@ -108,7 +105,7 @@ def test_desks_end_like_fresh_ones(windows, tmp_path):
     unpack(LAST, source := tmp_path / LAST)
     own_argv = by_release(source, {"n2"})
     with (
-        shop_and_cluster(tmp_path, own_argv=own_argv, mesh=MESH_WITH_KEYS) as (shop, cluster),
+        shop_and_cluster(tmp_path, own_argv=own_argv) as (shop, cluster),
         closing(windows),
     ):
         staff = Staff(cluster)

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers.accounts import text_of
 from tests.support.releases import LAST, by_release, unpack
 
@@ -22,7 +22,6 @@ def test_a_letter_survives_a_reload_undo_and_the_new_node(tmp_path_factory, wind
         tmp_path_factory.mktemp("mixed"),
         own_argv=lambda name, argv: runners[name](name, argv),
         auth={"mode": "accounts"},
-        mesh=MESH_WITH_KEYS,
         mailboxes=[mailbox.settings(since="2020-01-01", conversation_per="thread")],
     ) as cluster:
         staff = Staff(cluster)
