@@ -4,8 +4,6 @@ This needs mypy, the package's dependencies and a C compiler. Otherwise the same
 as plain Python. Everything else about the package is in setup.cfg.
 """
 
-from __future__ import annotations
-
 import os
 
 from setuptools import Extension, setup

@@ -35,7 +35,7 @@ staff: set[str] = set()  # people who are at the desk, or have just left it
 def read_answers(file: Path) -> list[tuple[re.Pattern[str], str | None]]:
     """Return each answer with a pattern that matches its case-folded keywords."""
     with file.open("rb") as content:  # keys such as no and 24 must stay strings
-        known = yaml.load(content, yaml.BaseLoader)  # noqa: S506 - it only creates strings
+        known = yaml.load(content, yaml.BaseLoader)
     return [
         (
             re.compile("|".join(rf"(?<![a-z]){re.escape(word)}" for word in _words(key))),

@@ -100,8 +100,3 @@ run_module() {
     esac
     exec "$VENV/bin/python" -m "$@"
 }
-
-# Run the security linter, without its notices about `nosec` comments.
-run_bandit() {
-    "$VENV/bin/bandit" --quiet --ini setup.cfg 2> >(grep -v 'nosec encountered\|INFO' >&2)
-}

@@ -1,7 +1,5 @@
 """Reads Markdown as GitHub does: its links, heading anchors and blocks."""
 
-from __future__ import annotations
-
 import re
 from html.parser import HTMLParser
 from pathlib import Path

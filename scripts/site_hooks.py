@@ -4,8 +4,6 @@ The site has the repository's paths, so the same relative links work in both, al
 the docs folder.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 from itertools import zip_longest

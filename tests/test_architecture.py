@@ -1,7 +1,5 @@
 """The import rules of ARCHITECTURE.md."""
 
-from __future__ import annotations
-
 import ast
 import configparser
 import functools

@@ -4,8 +4,6 @@ Two nodes share a slow, lossy bus, with a customer on both and the desk on one. 
 one used by the fault runs.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The tables of error codes and close codes, and error messages."""
 
-from __future__ import annotations
-
 from zmqchat.errors import CloseCode, ErrorCode, Refused, may_reconnect
 
 

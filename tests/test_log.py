@@ -1,7 +1,5 @@
 """Logging: one line per message, even if it contains untrusted input."""
 
-from __future__ import annotations
-
 import io
 import json
 import logging

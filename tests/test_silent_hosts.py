@@ -1,7 +1,5 @@
 """Connections to a machine that is off end with their own timeout, long before the kernel's."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 

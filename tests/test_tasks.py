@@ -1,7 +1,5 @@
 """Background tasks: started, monitored and cancelled together."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

@@ -1,7 +1,5 @@
 """The cluster goes by the database's clock, `Store.time`. Few places may read the machine's."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

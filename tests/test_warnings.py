@@ -1,7 +1,5 @@
 """Warnings that clients can trigger do not flood the log."""
 
-from __future__ import annotations
-
 import logging
 
 import pytest

@@ -1,7 +1,5 @@
 """The delay before a retry. ``retries`` counts the earlier retries, so it starts at 0."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 _MAX_DOUBLINGS = 30  # a long outage would overflow a float

@@ -1,10 +1,8 @@
 """Starts a node's child processes. A child inherits only the variables that it needs."""
 
-from __future__ import annotations
-
 import asyncio
 import os
-import subprocess  # runs only this package's modules  # nosec B404
+import subprocess
 import sys
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
@@ -25,7 +23,7 @@ def start_child(module: str, *arguments: str, variables: Sequence[str] = ()) -> 
         for name, value in os.environ.items()
         if name in variables or any(fnmatchcase(name, common) for common in _COMMON_VARIABLES)
     }
-    return subprocess.Popen(  # noqa: S603 # nosec B603
+    return subprocess.Popen(  # noqa: S603
         [sys.executable, "-P", "-m", module, *arguments],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,

@@ -4,8 +4,6 @@ A `Refused` exception reaches the client as an ERROR event, or as a REST respons
 Mesh frames that raise `BadFrame` are dropped and counted by reason.
 """
 
-from __future__ import annotations
-
 import enum
 
 

@@ -1,7 +1,5 @@
 """Explains permission errors, replaces files, and fixes the ownership of those created by root."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -1,7 +1,5 @@
 """Lists the files of a folder, and detects when one is edited, added or removed."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

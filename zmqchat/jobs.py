@@ -1,7 +1,5 @@
 """The registry of a node's background work. docs/reference/jobs.md lists its contents."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

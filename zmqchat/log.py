@@ -1,7 +1,5 @@
 """Logging setup, and rate limiting for warnings that clients can trigger."""
 
-from __future__ import annotations
-
 import json
 import logging
 import sys

@@ -4,8 +4,6 @@ A context verifies the chain and the host name. Python's strict default would re
 authorities, such as home-made ones and those of inspecting proxies.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ssl

@@ -1,7 +1,5 @@
 """Process limits, signals, and the protocol between a process and its supervisor."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import functools

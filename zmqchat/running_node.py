@@ -1,7 +1,5 @@
 """Connects the components of a node, and starts and stops them in order."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import random
@@ -80,7 +78,7 @@ class RunningNode:
         self.jobs = Jobs(store.health.job_ended, has_timers=has_timers)
         self.failed = self.jobs.failed
         self._measuring = Tasks(self.failed.set)
-        self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
+        self._rng = random.Random()  # noqa: S311 - only for load balancing
         self._bus = bus
         self._certificate = certificate
         self._sockets = OpenSockets()

@@ -6,8 +6,6 @@ as in ``zmqchat backup /root/x``. So it changes its file system ids for each acc
 setfsuid(2). These ids belong to one thread, and a started program does not inherit them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

@@ -1,7 +1,5 @@
 """Helpers for background and periodic asyncio tasks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

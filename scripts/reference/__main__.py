@@ -1,7 +1,5 @@
 """Generate the manual's reference pages and docs/openapi.json, and list the files that changed."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -1,7 +1,5 @@
 """Generates docs/operators/commands.md from the commands' help."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Writes docs/reference/configuration.md from `zmqchat.config.schema`."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

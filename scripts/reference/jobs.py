@@ -1,7 +1,5 @@
 """Generates docs/reference/jobs.md from the registry of a running node."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 from unittest import mock

@@ -1,7 +1,5 @@
 """Writes docs/reference/limits.md from the constants that enforce the limits."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from zmqchat.config import Limits, days_off, formats, open_time, opening_hours, text_file, yaml_file

@@ -1,7 +1,5 @@
 """Generates docs/openapi.json from the `operation` declarations."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from zmqchat.features.installed import ROUTES

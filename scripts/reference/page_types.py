@@ -1,7 +1,5 @@
 """Prints the global types of the pages' scripts, for scripts/javascript."""
 
-from __future__ import annotations
-
 from zmqchat.i18n.catalogues import read_catalogue
 from zmqchat.web.assets.bundle import PAGE_CATALOGUES
 

@@ -1,7 +1,5 @@
 """Makes a release in a temporary work tree, and moves the branch only after all else succeeded."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lists the direct and indirect dependencies with their licences, from the installed packages."""
 
-from __future__ import annotations
-
 import platform
 from importlib.metadata import Distribution, PackageNotFoundError, distribution
 

@@ -1,7 +1,5 @@
 """Builds the files of a release."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 from importlib.metadata import Distribution

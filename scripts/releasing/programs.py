@@ -1,7 +1,5 @@
 """Runs git and the build tools, and shows their output only if they fail."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """The places in the source that name the version."""
 
-from __future__ import annotations
-
 import re
 import runpy
 from datetime import date

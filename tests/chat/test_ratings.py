@@ -1,7 +1,5 @@
 """Customers rate a conversation that is done, on any node, and agents see the rating."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Revocation of sessions on two nodes: disabled, signed-out and erased users."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

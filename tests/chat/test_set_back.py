@@ -1,7 +1,5 @@
 """Open sessions get each change once, although the database's clock is set back."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import sqlite3

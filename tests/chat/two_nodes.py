@@ -1,7 +1,5 @@
 """Two nodes without sockets: two stores on one database, and a lossy bus."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

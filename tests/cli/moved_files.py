@@ -1,7 +1,5 @@
 """An installation in the working directory, with moved files and daily backups."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

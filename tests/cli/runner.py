@@ -1,7 +1,5 @@
 """Runs command lines in the test process."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Inspects the children of `zmqchat up`."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Commands for accounts, personal data and announcements."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import io

@@ -1,7 +1,5 @@
 """`backup`, `verify` and `restore`: pipes, plain files, inconsistencies and the secret."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

@@ -1,7 +1,5 @@
 """`zmqchat daily-backup extract` chooses among real snapshots."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

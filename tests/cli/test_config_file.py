@@ -1,7 +1,5 @@
 """Configuration file lookup, and ownership of files that commands create."""
 
-from __future__ import annotations
-
 import json
 import os
 import pwd

@@ -1,7 +1,5 @@
 """The image's node without a configuration, as a process; see also tests/system/containers."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

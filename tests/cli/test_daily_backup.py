@@ -1,7 +1,5 @@
 """`zmqchat daily-backup`, and what it does when the database has vanished."""
 
-from __future__ import annotations
-
 import calendar
 import io
 import os

@@ -1,7 +1,5 @@
 """`zmqchat db`, and commands whose database fails."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

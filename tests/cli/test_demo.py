@@ -1,7 +1,5 @@
 """`zmqchat demo` without a terminal."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import shlex

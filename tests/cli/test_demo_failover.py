@@ -1,7 +1,5 @@
 """The buttons and measurements of the demo's first page, without a browser."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys

@@ -1,7 +1,5 @@
 """The content of the demo's shop."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """What remains after `zmqchat erase` and `zmqchat purge`, and what they report of it."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`zmqchat files`, with Garage."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

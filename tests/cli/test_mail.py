@@ -1,7 +1,5 @@
 """`zmqchat mail inspect`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

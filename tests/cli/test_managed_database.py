@@ -1,7 +1,5 @@
 """The commands on a managed database: while it is read-only, and after a provider's restore."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import shlex

@@ -1,7 +1,5 @@
 """A command that creates a database says so, since the operator may be in the wrong folder."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`restore-files` beside a running chat and its backups."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

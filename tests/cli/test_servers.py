@@ -1,7 +1,5 @@
 """`zmqchat forwarder` and `zmqchat node`."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator
 from pathlib import Path

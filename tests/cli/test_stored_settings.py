@@ -1,7 +1,5 @@
 """Backup, status, doctor and bundle with the settings that admins made in the browser."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import tarfile

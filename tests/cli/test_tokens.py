@@ -1,7 +1,5 @@
 """`zmqchat token`, as an operator runs it."""
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from contextlib import closing

@@ -1,7 +1,5 @@
 """A valid setting without effect gets a warning, and changes no exit code."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

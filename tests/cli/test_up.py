@@ -4,8 +4,6 @@ Small scripts simulate nodes: they print ``NAME ready: …`` and the signals tha
 are shortened; everything else is as in production.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """`zmqchat up` with real nodes."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """Reads events and history through the Python client."""
 
-from __future__ import annotations
-
 from zmqchat.client import (
     Client,
     Message,

@@ -1,7 +1,5 @@
 """The Python client against a node: logging in, sending and receiving."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

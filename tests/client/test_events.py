@@ -1,7 +1,5 @@
 """Clients and nodes decode each other's events."""
 
-from __future__ import annotations
-
 import json
 import typing
 

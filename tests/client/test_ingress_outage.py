@@ -1,7 +1,5 @@
 """The Python client behind a proxy that responds like an ingress without a ready node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

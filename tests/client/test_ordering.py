@@ -1,7 +1,5 @@
 """Ordering and deduplication of incoming messages."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Errors for messages that no node has acknowledged."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Scheduled and prepared messages."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 from pathlib import Path

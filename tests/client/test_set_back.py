@@ -1,7 +1,5 @@
 """The client delivers each message once, although the database's clock is set back."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from types import SimpleNamespace

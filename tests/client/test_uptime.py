@@ -1,7 +1,5 @@
 """A client that has been connected for months."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import sqlite3

@@ -1,7 +1,5 @@
 """The Python client reacts to each event without waiting for a ping, a check or a timeout."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The cluster on real event loops, over the bus in memory and over ZeroMQ."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Sequence

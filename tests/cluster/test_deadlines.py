@@ -1,7 +1,5 @@
 """The queue of keys by deadline."""
 
-from __future__ import annotations
-
 import math
 
 from zmqchat.cluster.deadlines import Deadlines

@@ -1,7 +1,5 @@
 """One node's view of the cluster: frames, links and time in, effects out."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Iterable, Sequence

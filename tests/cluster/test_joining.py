@@ -1,7 +1,5 @@
 """Joining: when a starting node may accept sessions."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

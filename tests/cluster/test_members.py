@@ -1,7 +1,5 @@
 """Failure detection: every transition, with explicit times."""
 
-from __future__ import annotations
-
 from zmqchat.cluster.members import (
     CONFIRM_AFTER_S,
     FORGET_AFTER_S,

@@ -1,7 +1,5 @@
 """The online status of users, and the changes reported to agents."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Peer discovery: which nodes are expected, followed, or marked as gone."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """Session logs: the owner's log, and the copies of its peers."""
 
-from __future__ import annotations
-
 import random
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Log synchronization: request scheduling, and rate-limited answers."""
 
-from __future__ import annotations
-
 from zmqchat.cluster.sync import (
     BURST_BYTES,
     MAX_IN_FLIGHT,

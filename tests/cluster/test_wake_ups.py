@@ -1,7 +1,5 @@
 """Each event in the cluster has its effect without a periodic heartbeat, probe or table read."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """Fixtures of the compatibility tests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Prints, as JSON, the public names of the version in PYTHONPATH."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 It has one of every record that this release can store. The people are fictional.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import sys

@@ -4,8 +4,6 @@ Every feature of this release is in use. The people are fictional, and every out
 switched off, or at a closed port of this machine.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import sys

@@ -4,8 +4,6 @@ All imports, the test helpers too, come from that release. Every channel is used
 servers and the messengers' mocks, and is switched off at the end. The people are fictional.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

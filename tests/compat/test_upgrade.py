@@ -1,7 +1,5 @@
 """Nodes of the last release and of this version work together during a rolling upgrade."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

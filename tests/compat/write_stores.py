@@ -5,8 +5,6 @@
 They are committed, so that tests need no history: one SQL statement per line.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

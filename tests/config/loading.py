@@ -1,7 +1,5 @@
 """Loads configurations from text, and the common error messages."""
 
-from __future__ import annotations
-
 import json
 import re
 import textwrap

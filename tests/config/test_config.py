@@ -1,7 +1,5 @@
 """Loading, validation and printing of the configuration."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Runs the image's command and health check as the Compose files would, without containers."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

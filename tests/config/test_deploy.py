@@ -1,7 +1,5 @@
 """The examples in docs/deploy agree with each other and with this version."""
 
-from __future__ import annotations
-
 import configparser
 import json
 import os

@@ -1,7 +1,5 @@
 """Values derived from the configuration file, the environment and the command line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Environment variables override the keys of nodes.yaml, and files supply secrets."""
 
-from __future__ import annotations
-
 import json
 import operator
 

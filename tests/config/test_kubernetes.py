@@ -3,8 +3,6 @@
 These checks need no kubectl. tests/system/kubernetes applies the manifests to a real cluster.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import PurePosixPath
 

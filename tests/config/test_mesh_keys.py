@@ -1,7 +1,5 @@
 """Mesh keys: sources, generation and redaction."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Time spans measured in opening hours."""
 
-from __future__ import annotations
-
 import datetime
 import zoneinfo
 

@@ -1,7 +1,5 @@
 """Opening hours: time zones, night shifts, daylight saving time and holidays."""
 
-from __future__ import annotations
-
 import datetime
 import json
 from pathlib import Path

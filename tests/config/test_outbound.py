@@ -1,7 +1,5 @@
 """The ``webhooks`` and ``mail`` sections of nodes.yaml."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

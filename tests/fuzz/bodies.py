@@ -1,7 +1,5 @@
 """Request bodies that have the declared shape, and typical or odd values."""
 
-from __future__ import annotations
-
 import functools
 import json
 from typing import Any

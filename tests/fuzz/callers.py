@@ -1,7 +1,5 @@
 """A node on which every REST operation has a caller who is allowed to use it."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import AsyncIterator
 from pathlib import Path

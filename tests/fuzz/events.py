@@ -1,7 +1,5 @@
 """Client events of every type, with the declared shape, and typical or odd values."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any, get_args
 

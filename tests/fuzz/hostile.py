@@ -1,7 +1,5 @@
 """Shared by the fuzz tests: unusual values, a client thread and a log check."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -4,8 +4,6 @@ A fuzzer first plays the simplest input of each type, and asserts that it arrive
 cannot prove that: despite its seed, Hypothesis draws constants from all imported modules.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Arbitrary WebSocket frames are handled as the RFC requires, without affecting other clients."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import contextlib

@@ -1,7 +1,5 @@
 """Damaged mail never makes the parser raise, and its record can always be stored."""
 
-from __future__ import annotations
-
 import random
 
 import msgspec

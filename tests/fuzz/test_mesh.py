@@ -1,7 +1,5 @@
 """Arbitrary mesh frames do not stop a node from serving its clients."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import json

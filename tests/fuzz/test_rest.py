@@ -1,7 +1,5 @@
 """Arbitrary requests with arbitrary credentials always get a well-formed response."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import http.client

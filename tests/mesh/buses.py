@@ -4,8 +4,6 @@ A `Mesh` creates `Node`s with one kind of bus. A node's sink records its frames,
 warm-up frames with which `Mesh.meet` waits until every link is up.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import threading

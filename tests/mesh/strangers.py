@@ -1,7 +1,5 @@
 """Raw sockets that send invalid traffic to the mesh."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

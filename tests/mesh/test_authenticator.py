@@ -1,7 +1,5 @@
 """Peers without a mesh key can neither send nor receive, and cannot flood the log."""
 
-from __future__ import annotations
-
 import contextlib
 import socket as sockets
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Contract tests for every bus implementation."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import gc

@@ -1,7 +1,5 @@
 """Forwarders: start, stop, failover and invalid traffic."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import signal

@@ -1,7 +1,5 @@
 """Endpoints by name: libzmq gets addresses, and no slow or changing name disturbs other links."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """The key that a link expects, and rolling key rotation."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """Reconnection of links that libzmq has given up."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """Parcels of chat frames."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

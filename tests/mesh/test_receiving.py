@@ -1,7 +1,5 @@
 """Reading a socket with an edge-triggered descriptor."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Options and binding of mesh sockets."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 

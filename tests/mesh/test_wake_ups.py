@@ -1,7 +1,5 @@
 """A bus reports each change of its links, and reads its sockets, without further traffic."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import select

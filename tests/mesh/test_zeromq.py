@@ -1,7 +1,5 @@
 """Behaviour specific to the ZeroMQ buses; the rest is in the contract tests."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

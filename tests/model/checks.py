@@ -1,7 +1,5 @@
 """What must hold between the model's records and what the product shows."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Collection, Mapping

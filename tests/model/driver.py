@@ -3,8 +3,6 @@
 The driver holds no rules and no expectations. A call that the product refuses raises `Refused`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

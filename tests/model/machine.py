@@ -5,8 +5,6 @@ method with `event` here that calls both. An event that the product refuses must
 unchanged. ``ZMQCHAT_MODEL_SEED=2 scripts/test --all tests/model`` searches other examples.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ It follows docs/owners/closing.md and docs/owners/statistics.md. Each event has 
 so times also give the order of events.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import math
 

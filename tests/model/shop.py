@@ -1,7 +1,5 @@
 """The product beside the model's records, and the timed jobs that change both."""
 
-from __future__ import annotations
-
 import collections
 
 from tests.model import checks

@@ -1,7 +1,5 @@
 """Runs the model: at random, and through stories in which customers were once forgotten."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """An admin's requests to a running node."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.accounts import Person, ask, data_of

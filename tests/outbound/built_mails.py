@@ -1,7 +1,5 @@
 """Builds e-mails to customers, and parses them again."""
 
-from __future__ import annotations
-
 from email import message_from_bytes, policy
 from email.message import EmailMessage
 from typing import Any

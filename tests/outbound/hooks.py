@@ -1,7 +1,5 @@
 """A webhook receiver whose responses tests control."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

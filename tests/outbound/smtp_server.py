@@ -1,7 +1,5 @@
 """A real SMTP server that requires TLS and a login, and records the mails that it receives."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import threading

@@ -1,7 +1,5 @@
 """Content, escaping and encoding of e-mails."""
 
-from __future__ import annotations
-
 import re
 from email import message_from_bytes
 from email.header import decode_header, make_header

@@ -1,7 +1,5 @@
 """Webhooks and mail servers that an admin manages while the node runs."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import socket

@@ -1,7 +1,5 @@
 """When answers are sent by e-mail."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

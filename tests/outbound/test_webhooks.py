@@ -1,7 +1,5 @@
 """Webhook delivery: complete and in order despite faults, without blocking the chat."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

@@ -7,8 +7,6 @@ The browser lives for this package only: while Playwright is started, its event 
 running, and the asyncio tests of other packages could not start theirs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path

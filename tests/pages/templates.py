@@ -1,7 +1,5 @@
 """The HTML pages, rendered with placeholder values."""
 
-from __future__ import annotations
-
 import re
 
 from tornado.template import Loader

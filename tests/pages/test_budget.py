@@ -1,7 +1,5 @@
 """Page weight: bytes transferred, and no third-party requests."""
 
-from __future__ import annotations
-
 import zlib
 from urllib.parse import urlsplit
 

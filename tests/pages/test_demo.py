@@ -1,7 +1,5 @@
 """`zmqchat demo` from an installed release, in a terminal and a browser."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

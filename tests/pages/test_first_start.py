@@ -1,7 +1,5 @@
 """The first run after a clean install of a release."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The order of the page folders: who may import whom, in scripts, JSDoc types, styles and HTML."""
 
-from __future__ import annotations
-
 import functools
 import re
 from graphlib import TopologicalSorter

@@ -1,7 +1,5 @@
 """The pages keep to the oldest browsers that the manual names, by MDN's compatibility data."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from fnmatch import fnmatchcase

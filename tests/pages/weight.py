@@ -1,7 +1,5 @@
 """Measures the bytes that a page loads."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import urlsplit
 

@@ -4,8 +4,6 @@ All numbers are the networks' published test numbers, or generated. Run this mod
 false positives that docs/owners/masking.md states.
 """
 
-from __future__ import annotations
-
 import datetime
 import random
 import re

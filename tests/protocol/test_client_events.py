@@ -1,7 +1,5 @@
 """Decoding and validation of JSON events from clients."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import tracemalloc

@@ -1,7 +1,5 @@
 """Encoding of events for clients."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Validation, normalization and SMTP encoding of e-mail addresses."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.protocol.customer_profile import clean_email, is_email, smtp_address

@@ -1,7 +1,5 @@
 """Mesh frames: round trips and malformed input."""
 
-from __future__ import annotations
-
 import dataclasses
 import tracemalloc
 import zlib

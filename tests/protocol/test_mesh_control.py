@@ -1,7 +1,5 @@
 """Control frames: round trips and hostile input."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

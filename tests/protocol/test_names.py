@@ -1,7 +1,5 @@
 """Validation of names."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """Search tokens and query parsing."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

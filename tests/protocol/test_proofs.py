@@ -1,7 +1,5 @@
 """Proofs that a reconnecting page continues its login."""
 
-from __future__ import annotations
-
 import re
 
 from hypothesis import example, given

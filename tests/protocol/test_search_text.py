@@ -1,7 +1,5 @@
 """How texts are folded for a search."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st

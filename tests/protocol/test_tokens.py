@@ -1,7 +1,5 @@
 """Signing and verification of cluster tokens and site tokens."""
 
-from __future__ import annotations
-
 import base64
 import json
 from typing import Any

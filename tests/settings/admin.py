@@ -1,7 +1,5 @@
 """An admin who changes settings over REST, on nodes inside the test's event loop."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 

@@ -1,7 +1,5 @@
 """Changing settings: precedence of the file, conflicts, rules, secrets and the audit log."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 

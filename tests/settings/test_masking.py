@@ -1,7 +1,5 @@
 """With masking on, no card number is stored, sent on or indexed, whichever way it comes in."""
 
-from __future__ import annotations
-
 import io
 import json
 import logging

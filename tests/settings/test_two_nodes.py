@@ -1,7 +1,5 @@
 """Every setting is changed on one node, and takes effect on another."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

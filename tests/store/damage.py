@@ -1,7 +1,5 @@
 """Overwrites parts of an SQLite file, as a failing disk does."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Fixtures that run the store tests on SQLite and on a database server."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A relay to a database server that records requests, and can change or cut them."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import socket

@@ -1,7 +1,5 @@
 """The cost of reads and writes does not grow with the size of the database."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Only nodes before the previous release are outdated."""
 
-from __future__ import annotations
-
 import asyncio
 
 from zmqchat.store.database import Store

@@ -1,7 +1,5 @@
 """Gives conversations to a team."""
 
-from __future__ import annotations
-
 from tests.store.outbound.queued_events import ANNA
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give

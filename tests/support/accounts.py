@@ -1,7 +1,5 @@
 """Users in accounts mode: sign-in and authenticated requests."""
 
-from __future__ import annotations
-
 import json
 from contextlib import AbstractContextManager
 from http.cookies import SimpleCookie

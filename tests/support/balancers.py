@@ -4,8 +4,6 @@ Only names, ports and certificates are replaced. Global settings confine each pr
 and to the loopback interface.
 """
 
-from __future__ import annotations
-
 import getpass
 import re
 import shutil

@@ -1,7 +1,5 @@
 """A bucket for ``files.store``, in Garage on the loopback address."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

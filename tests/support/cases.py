@@ -1,7 +1,5 @@
 """Builds case events for tests."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.chat.sessions.permissions import Identity

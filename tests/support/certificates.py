@@ -1,7 +1,5 @@
 """Test certificates, generated with openssl."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

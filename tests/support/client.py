@@ -6,8 +6,6 @@ the original ATP chat room does, and nothing else: keys 1, 2 and 3, three REST c
 message objects.
 """
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import json

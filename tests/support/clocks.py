@@ -1,7 +1,5 @@
 """Steps the clock of the test's process, which is the database's clock with SQLite."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

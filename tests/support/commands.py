@@ -1,7 +1,5 @@
 """Runs zmqchat commands against a test cluster."""
 
-from __future__ import annotations
-
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import ZMQCHAT, Process
 

@@ -1,7 +1,5 @@
 """Measures each test's CPU time, with its fixtures and child processes, and lists it by file."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections import Counter

@@ -4,8 +4,6 @@ They use the configuration files from docs/operators/databases.md, with differen
 small limit for transactions, so that one that grows with the data fails in a test.
 """
 
-from __future__ import annotations
-
 import abc
 import functools
 import os

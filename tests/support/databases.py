@@ -8,8 +8,6 @@ with MariaServer(folder) as server:
 Servers use the shipped configuration. Change only paths, addresses and sizes here.
 """
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """For tests that move a fake clock by days, and expect data to expire by it."""
 
-from __future__ import annotations
-
 from zmqchat.store.database import Store
 from zmqchat.store.db import believed_date
 from zmqchat.store.db.transactions import Transactions

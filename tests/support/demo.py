@@ -1,7 +1,5 @@
 """Runs `zmqchat demo`, and checks that it leaves nothing behind."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterator

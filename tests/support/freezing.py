@@ -1,7 +1,5 @@
 """Freezes a process at a harmless moment; Linux only."""
 
-from __future__ import annotations
-
 import re
 import signal
 from pathlib import Path

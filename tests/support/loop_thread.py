@@ -1,7 +1,5 @@
 """An event loop in a separate thread, for work that continues while the main thread blocks."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Coroutine, Iterator

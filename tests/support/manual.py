@@ -1,7 +1,5 @@
 """Runs the code and commands of the manual as printed, but on free ports."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import re

@@ -5,8 +5,6 @@ direction and carries control and chat frames separately; each class keeps its o
 whatever its settings. All buses of a network share one event loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import enum

@@ -1,7 +1,5 @@
 """The real suggestion model, which ``scripts/test`` downloads once by running this module."""
 
-from __future__ import annotations
-
 import contextlib
 import tempfile
 from collections.abc import AsyncIterator

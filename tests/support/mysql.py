@@ -6,8 +6,6 @@ loader that they were built for, so any Debian will do.
 The variable MYSQLD selects another version of the server, by the path of its program.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A real nginx before one node, with the rules that a test gives it."""
 
-from __future__ import annotations
-
 import base64
 import getpass
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Counts the tests' outcomes for the last line of ``scripts/test``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import pytest

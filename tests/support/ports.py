@@ -5,8 +5,6 @@ Each pytest worker has its own range, below the ports that nodes (from 20000) an
 itself.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import secrets

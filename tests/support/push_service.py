@@ -3,8 +3,6 @@
 Nodes need ``alerts: {internal_push: true}`` to reach it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import secrets

@@ -1,7 +1,5 @@
 """Validates a node's refusals against docs/openapi.json."""
 
-from __future__ import annotations
-
 import functools
 import json
 

@@ -1,7 +1,5 @@
 """The source of released versions, read from git."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -1,7 +1,5 @@
 """Context managers as classes, with setup and teardown in one generator."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 from collections.abc import Iterator

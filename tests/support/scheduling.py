@@ -5,8 +5,6 @@ and a node's thread that waits for the GIL or a database lock wakes up thousands
 while the holder is not even running.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

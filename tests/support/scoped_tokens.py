@@ -1,7 +1,5 @@
 """Creates tokens with scopes, without starting a command."""
 
-from __future__ import annotations
-
 from tests.support.accounts import Person, bearer
 from zmqchat.cli.diagnosis.nodes import get_cluster_secret
 from zmqchat.protocol.scopes import Scope

@@ -1,7 +1,5 @@
 """A node inside the test's event loop, as its staff and customers use it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

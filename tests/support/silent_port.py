@@ -1,7 +1,5 @@
 """A loopback port that ignores connection attempts, as a machine that is off does."""
 
-from __future__ import annotations
-
 import contextlib
 import select
 import socket

@@ -1,7 +1,5 @@
 """A shop with teams and a mailbox, which needs no mail server's program."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """`freeze` leaves the database usable."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import sqlite3

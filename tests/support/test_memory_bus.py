@@ -1,7 +1,5 @@
 """Fault injection in the in-memory network."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Awaitable, Callable

@@ -4,8 +4,6 @@ pytest's own retention policy removes the folder before some fixtures have stopp
 then gives its name to another test.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Generator
 

@@ -1,7 +1,5 @@
 """Stores waiting conversations directly, with any times."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

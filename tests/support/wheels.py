@@ -1,7 +1,5 @@
 """Builds the package as for a release, and installs it into a new environment."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Steps the clock of an SQLite database whose node runs in the test's process."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

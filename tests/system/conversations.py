@@ -1,7 +1,5 @@
 """Writes and reads many messages through the Python client."""
 
-from __future__ import annotations
-
 import asyncio
 
 from tests.support.client import V1Client, until

@@ -1,7 +1,5 @@
 """Runs a fault plan in a test."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.tools.faults.databases import Database

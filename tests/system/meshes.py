@@ -1,7 +1,5 @@
 """Mesh kinds as test parameters; the direct mesh is marked long, since most other tests use it."""
 
-from __future__ import annotations
-
 import pytest
 
 MESHES = [pytest.param("direct", 0, marks=pytest.mark.long), pytest.param("forwarder", 2)]

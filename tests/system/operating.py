@@ -1,7 +1,5 @@
 """Runs operator commands against a cluster."""
 
-from __future__ import annotations
-
 import asyncio
 
 from tests.support.client import V1Client

@@ -1,7 +1,5 @@
 """Agents and customers for a simulated day; they use only REST and WebSockets."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

@@ -1,7 +1,5 @@
 """Signed-in users fail over between real nodes, using only the credentials their pages hold."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

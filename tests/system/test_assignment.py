@@ -1,7 +1,5 @@
 """Routing, automatic assignment and queue positions on real nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

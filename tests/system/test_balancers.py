@@ -1,7 +1,5 @@
 """The documented configurations of Caddy, nginx and HAProxy, in front of three nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

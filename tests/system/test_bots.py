@@ -1,7 +1,5 @@
 """Bots on real nodes: the events they receive, how customers see them, and how they stop."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Case changes reach agents on other nodes, but never customers."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A cluster that serves HTTPS directly, and certificate reload on SIGHUP."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Programs with `zmqchat.client` while the nodes of a cluster are restarted."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

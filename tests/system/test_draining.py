@@ -1,7 +1,5 @@
 """Graceful shutdown: a stopping node's clients move to other nodes."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

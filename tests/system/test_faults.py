@@ -1,7 +1,5 @@
 """A short run of the faults; `scripts/faults` does longer runs."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Under floods, well-behaved clients are still served and node memory stays bounded."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

@@ -1,7 +1,5 @@
 """SIGHUP, as logrotate sends it: processes continue, and log to the new file."""
 
-from __future__ import annotations
-
 import signal
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """E-mail through real nodes and mail servers, without faults and with them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.accounts import connected

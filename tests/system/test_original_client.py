@@ -1,7 +1,5 @@
 """The original page's logic chats as customer and as desk from two nodes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

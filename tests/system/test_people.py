@@ -1,7 +1,5 @@
 """Disabling and erasing users who are connected to real nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import signal

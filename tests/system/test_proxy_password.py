@@ -1,7 +1,5 @@
 """The documented nginx configuration, with a password before the staff's pages."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from http.client import HTTPSConnection

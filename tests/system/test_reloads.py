@@ -1,7 +1,5 @@
 """Repeated page reloads are invisible to desks."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

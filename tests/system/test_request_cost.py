@@ -1,7 +1,5 @@
 """The event loop time that a single request can take."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

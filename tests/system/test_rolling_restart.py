@@ -3,8 +3,6 @@
 ``scripts/restarts`` measures reconnect times; the limit here is several times larger.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Scheduled messages are delivered once and on time, even when a node is killed."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

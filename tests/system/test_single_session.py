@@ -1,7 +1,5 @@
 """An agent has one session in the whole cluster, a customer as many as they like."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Agent availability as customers see it, while agents arrive, leave or take a break."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """No loss, duplication or reordering: up to 10,000 messages across four nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 from collections import defaultdict

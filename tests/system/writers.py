@@ -1,7 +1,5 @@
 """Customers who write continuously and track acknowledgements."""
 
-from __future__ import annotations
-
 from tests.support.client import V1Client
 
 

@@ -8,8 +8,6 @@ forward). A .txt or .html file is a body, which gets headers with the subject "R
 The exit code is 1 if text is hidden, automatic mail is missed, or too few replies are clean.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import json

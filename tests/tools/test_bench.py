@@ -1,7 +1,5 @@
 """End-to-end tests of scripts/bench, with real processes and few messages."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import signal

@@ -1,7 +1,5 @@
 """The load generator detects lost, duplicated and reordered messages."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tools.bench.clients import Stream, read_message

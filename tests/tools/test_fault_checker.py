@@ -1,7 +1,5 @@
 """The fault checker finds the violations in synthetic histories."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

@@ -1,7 +1,5 @@
 """The TCP proxies that inject link faults."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -1,7 +1,5 @@
 """Thresholds for the latency and accuracy of presence in simulated clusters."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A generated benchmark database is equivalent to one that nodes wrote."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The measurements of a large database run, and notice a wrong search result."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

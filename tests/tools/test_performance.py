@@ -1,7 +1,5 @@
 """The tables of scripts/performance, and their places in the manual."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from unittest import mock

@@ -1,7 +1,5 @@
 """scripts/release, on a small project with the same layout."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

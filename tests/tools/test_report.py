@@ -1,7 +1,5 @@
 """The summary of several benchmark runs."""
 
-from __future__ import annotations
-
 from tests.tools.bench import report
 from tests.tools.bench.builds import Build
 

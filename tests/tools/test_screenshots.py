@@ -1,7 +1,5 @@
 """The pictures in the manual are the ones that ``scripts/screenshots`` takes."""
 
-from __future__ import annotations
-
 from tests.tools.screenshots.__main__ import FOLDER
 from tests.tools.screenshots.animations import ANIMATIONS
 from tests.tools.screenshots.pictures import PICTURES

@@ -1,7 +1,5 @@
 """Failure scenarios in a simulated cluster, with invariants checked at every step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

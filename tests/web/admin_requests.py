@@ -1,7 +1,5 @@
 """An admin's requests to a running node."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tornado.httpclient import HTTPResponse

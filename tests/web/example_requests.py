@@ -1,7 +1,5 @@
 """An example request for each REST operation, and who may make it."""
 
-from __future__ import annotations
-
 from tests.web.world import (
     World,
 )

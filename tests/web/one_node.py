@@ -1,7 +1,5 @@
 """One node inside the test's own event loop: real sockets, a real SQLite file."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import AsyncIterator
 from pathlib import Path

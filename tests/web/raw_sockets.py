@@ -1,7 +1,5 @@
 """WebSocket frames and connections, built by hand."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import os

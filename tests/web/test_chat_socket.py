@@ -1,7 +1,5 @@
 """The chat WebSocket: replies, pushed events and close codes."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

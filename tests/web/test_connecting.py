@@ -1,7 +1,5 @@
 """The connection sequence, paused while something else happens."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Awaitable

@@ -1,7 +1,5 @@
 """RESUME at the socket level: catching up on missed messages."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

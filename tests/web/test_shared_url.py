@@ -1,7 +1,5 @@
 """Nodes that share one public URL. The tests pick the node, as a load balancer would."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """A node in accounts mode, with a user of each role."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

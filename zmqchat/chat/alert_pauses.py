@@ -1,7 +1,5 @@
 """Sends a PAUSE event to an agent's own pages, so that they need not ask before a sound."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from zmqchat.chat.polls import DatabasePolls

@@ -1,7 +1,5 @@
 """Sends a NOTIFICATION event to agents whose unread notifications have changed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 
 from zmqchat.chat.polls import DatabasePolls

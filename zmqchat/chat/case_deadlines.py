@@ -1,7 +1,5 @@
 """Adds the deadline to CASE events, on the node that sends them to its agents."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from typing import Any

@@ -7,8 +7,6 @@ Customers never receive the case. They only learn whether they can rate their co
 possible once the case is done.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Makes open desks reload when an optional feature is connected or disconnected."""
 
-from __future__ import annotations
-
 from zmqchat.chat.sessions.hub import Hub
 from zmqchat.protocol.client_frames import hidden_frame
 from zmqchat.settings.live import LiveSettings

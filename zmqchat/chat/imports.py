@@ -1,7 +1,5 @@
 """Makes open desks reload their lists after an import, which sends no mesh frames."""
 
-from __future__ import annotations
-
 from zmqchat.chat.poll_position import PollPosition
 from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.sessions.hub import Hub

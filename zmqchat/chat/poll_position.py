@@ -1,7 +1,5 @@
 """How far a poll of the database has got, and where its next read starts."""
 
-from __future__ import annotations
-
 import sys
 import time
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The ``DatabaseChanged`` frame only names the job to run. A lost one causes nothi
 CLI commands need not join the mesh.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Awaitable, Callable
 

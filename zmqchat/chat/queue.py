@@ -1,7 +1,5 @@
 """The queue as one node sees it: the stored waits, and the customers who are in the chat."""
 
-from __future__ import annotations
-
 import collections
 import hashlib
 from collections.abc import Callable

@@ -12,8 +12,6 @@ The database stores only a hash of an erased user's name. The hash is matched ag
 known to this node. If no name matches, agents get an ERASED event without a name, and reload.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

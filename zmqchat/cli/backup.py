@@ -1,7 +1,5 @@
 """`zmqchat backup`, `verify`, `restore`, and the commands that confirm."""
 
-from __future__ import annotations
-
 import datetime
 import functools
 import shutil

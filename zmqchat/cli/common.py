@@ -1,7 +1,5 @@
 """Shared by all commands: configuration, database, prompts, tables and exit codes."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

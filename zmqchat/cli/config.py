@@ -1,7 +1,5 @@
 """`zmqchat config`: validates and prints the configuration."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

@@ -10,8 +10,6 @@ Variables missing from the environment are read from the ``environment`` file ne
 This gives shells and cron jobs the same variables as the services.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

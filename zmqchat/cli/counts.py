@@ -1,7 +1,5 @@
 """Formats counts with the singular or plural of their noun."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

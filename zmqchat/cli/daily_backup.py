@@ -1,7 +1,5 @@
 """`zmqchat daily-backup`, for containers and other installations without a server's timer."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """The restic backups of `zmqchat daily-backup`: a server's steps, set up by variables."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`zmqchat db`: maintains the database."""
 
-from __future__ import annotations
-
 import click
 import msgspec
 

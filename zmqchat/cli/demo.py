@@ -1,7 +1,5 @@
 """The command `zmqchat demo`."""
 
-from __future__ import annotations
-
 import click
 
 

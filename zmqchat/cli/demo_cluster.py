@@ -1,7 +1,5 @@
 """Runs the made-up shop of `zmqchat demo` on two nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math
@@ -11,7 +9,7 @@ import socket
 import sys
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from pathlib import Path
-from subprocess import PIPE  # nosec B404
+from subprocess import PIPE
 from typing import NamedTuple
 
 import yaml

@@ -1,7 +1,5 @@
 """`zmqchat demo`: runs the made-up shop in a temporary folder, until a signal stops it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

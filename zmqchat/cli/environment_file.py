@@ -1,7 +1,5 @@
 """Reads the file ``environment`` as systemd does, so commands see what the services see."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

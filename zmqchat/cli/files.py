@@ -1,7 +1,5 @@
 """`zmqchat files`: manages the files in an object store."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import time

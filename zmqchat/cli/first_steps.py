@@ -1,7 +1,5 @@
 """What `zmqchat node` logs for a new installation."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -1,7 +1,5 @@
 """The grouped list of commands in `zmqchat --help`, and `zmqchat help`."""
 
-from __future__ import annotations
-
 import click
 
 from zmqchat.cli.suggestions import SuggestingGroup

@@ -1,7 +1,5 @@
 """`zmqchat import`: imports the history of another system, or an archive."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import sys

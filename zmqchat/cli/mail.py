@@ -1,7 +1,5 @@
 """The `zmqchat mail` commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import IO, TYPE_CHECKING
 

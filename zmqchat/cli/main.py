@@ -5,8 +5,6 @@ Errors that an operator can fix are printed to stderr, one line per problem; a t
 Each command imports its implementation when it runs, so that the other commands start quickly.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import sys

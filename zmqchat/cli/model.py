@@ -1,7 +1,5 @@
 """`zmqchat model`: the model for suggested answers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """`zmqchat audit`, `export`, `erase` and `purge`: personal data and its retention."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

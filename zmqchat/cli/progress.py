@@ -1,7 +1,5 @@
 """Progress output on stderr for long-running CLI commands."""
 
-from __future__ import annotations
-
 import sys
 import time
 from typing import Self

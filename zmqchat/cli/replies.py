@@ -1,7 +1,5 @@
 """`zmqchat replies`: imports saved replies and articles."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING
 

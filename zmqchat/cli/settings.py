@@ -1,7 +1,5 @@
 """`zmqchat settings`: exports and imports the settings configured in the browser."""
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 from typing import TYPE_CHECKING

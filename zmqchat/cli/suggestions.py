@@ -1,7 +1,5 @@
 """Suggests commands and options by their meaning, where their spelling would mislead."""
 
-from __future__ import annotations
-
 import difflib
 from typing import Any
 

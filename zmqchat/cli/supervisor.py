@@ -4,8 +4,6 @@ Output is forwarded line by line. The child signals readiness with a line that b
 ``NAME ready: ``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import enum
@@ -200,7 +198,7 @@ class Child:
             start_new_session=True,
             env=watchdog.environment,
         )
-        assert process.stdout is not None  # nosec B101 # noqa: S101 - stdout is a pipe
+        assert process.stdout is not None  # noqa: S101 - stdout is a pipe
         reader = asyncio.create_task(self._forward_output(process.stdout, watchdog))
         watcher = asyncio.create_task(self._kill_on_timeout(watchdog))
         try:

@@ -4,8 +4,6 @@ Names, messages, files and the errors of other servers can hold escape sequences
 would run, or characters that reverse the text around them.
 """
 
-from __future__ import annotations
-
 import re
 
 import click

@@ -1,7 +1,5 @@
 """`zmqchat token`: manages the access tokens of programs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import click

@@ -8,8 +8,6 @@
   omits that the nodes find each other. A pipe or a file gets every line.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """The client of an API channel: see docs/developers/api-channel.md."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import io

@@ -4,8 +4,6 @@ A *seq* is a message's number in its conversation. A *case* is the state of a co
 desk, such as its assignee.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -3,8 +3,6 @@
 `Client` builds on it. Tests use it directly when they need to control each event.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -6,8 +6,6 @@ arrive early are held until the missing ones arrive. This module uses no clock a
 A *seq* is a message's number in its conversation. The *backfill* fetches missed messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.protocol.client_events import Message

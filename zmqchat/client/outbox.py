@@ -5,8 +5,6 @@ number of messages in flight is limited, so that a program that writes to thousa
 throttled rather than disconnected.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import itertools

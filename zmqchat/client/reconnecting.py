@@ -1,7 +1,5 @@
 """Keeps a user connected to one of the nodes, until a node closes the connection permanently."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

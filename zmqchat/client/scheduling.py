@@ -1,7 +1,5 @@
 """Delivery times of scheduled messages."""
 
-from __future__ import annotations
-
 import datetime
 from typing import TypedDict
 

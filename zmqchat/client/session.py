@@ -1,7 +1,5 @@
 """A client session: matches responses to requests, and detects an unresponsive node."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -5,8 +5,6 @@ it. The pages follow the same rules, which ``pages/client/verdicts.js`` explains
 ``tests/client/failover_cases.json`` is run against both.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import math

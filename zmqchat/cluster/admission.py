@@ -11,8 +11,6 @@ It stays accepted until a newer incarnation is, also while the database is down.
 a *stranger*, unless it is accepted soon, as a starting peer is. This module does no I/O.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import math

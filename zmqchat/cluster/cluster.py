@@ -4,8 +4,6 @@
 clock, the bus and the ``node`` table.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

@@ -4,8 +4,6 @@ Deadlines cannot be postponed. Instead, the caller checks each key when it is du
 if its deadline has moved.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections.abc import Hashable, Iterator

@@ -16,8 +16,6 @@ The inputs are frames, link changes and the monotonic time in seconds; the outpu
    that arrived during the pause are processed. The same applies while no link is up.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Callable, Sequence

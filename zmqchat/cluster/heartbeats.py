@@ -1,7 +1,5 @@
 """The schedule of this node's heartbeats."""
 
-from __future__ import annotations
-
 import math
 import random
 

@@ -8,8 +8,6 @@
 - The node stops waiting after `TIMEOUT_S`, since a crashed peer may still be registered.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import enum

@@ -9,8 +9,6 @@
   local, so it waits longer before marking any peer as down.
 """
 
-from __future__ import annotations
-
 import array
 import enum
 import math
@@ -340,7 +338,7 @@ class Members:
 
     def _check_suspect(self, node: int, member: Member, now: float) -> None:
         suspicion = member.suspicion
-        assert suspicion is not None  # nosec B101 # noqa: S101 - always set for a suspect
+        assert suspicion is not None  # noqa: S101 - always set for a suspect
         down_at = self._down_at(node, member, suspicion)
         if now >= down_at:
             if self._deferred_until is None:

@@ -9,8 +9,6 @@
   both connected and left since the previous one.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Iterable, Mapping

@@ -11,8 +11,6 @@ row. An instance that finds a newer number there has been replaced and must stop
 two machines run the same node, or when a frozen node resumes after its replacement has started.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import logging

@@ -4,8 +4,6 @@ This node's view may be outdated after a process pause or while it has no links.
 put on hold, which means that no user goes offline.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 

@@ -9,8 +9,6 @@
   snapshot whose chunks have all arrived.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 from collections import deque

@@ -9,8 +9,6 @@ A session log lists the open sessions of one node, its *owner*; see `session_log
   peer.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence

@@ -4,8 +4,6 @@
 combinations of values.
 """
 
-from __future__ import annotations
-
 from zmqchat.config.environment import KEYS_VARIABLE, NODE_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.loading import add_node, default_config, default_log, load

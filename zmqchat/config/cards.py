@@ -5,8 +5,6 @@ paths such as ``look.colour``. To add a setting, mark its key as `EDITABLE`; to 
 see `settings.sections`.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple

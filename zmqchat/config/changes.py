@@ -1,7 +1,5 @@
 """Notices that nodes.yaml has been edited. A node applies its values only at the start."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import time

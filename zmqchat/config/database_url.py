@@ -3,8 +3,6 @@
 These URLs never contain the password, so they are safe to log.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit

@@ -1,7 +1,5 @@
 """Days off: a date (2026-12-25), a yearly date (12-25), or a range of either (12-24..01-01)."""
 
-from __future__ import annotations
-
 import datetime
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """Warnings about teams' words and senders that are valid, but probably not what was meant."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

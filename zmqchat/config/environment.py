@@ -4,8 +4,6 @@ The name of a key's variable is derived from its path: ``mail.server`` is ZMQCHA
 An empty variable counts as not set.
 """
 
-from __future__ import annotations
-
 import difflib
 import functools
 import os
@@ -31,9 +29,9 @@ JOIN_VARIABLE = "ZMQCHAT_JOIN_ENABLED"  # replaces that key
 URL_VARIABLE = "ZMQCHAT_URL"
 KEYS_VARIABLE = "ZMQCHAT_MESH_KEYS"
 KEYS_FILE_VARIABLE = KEYS_VARIABLE + FILE_SUFFIX
-SECRET_VARIABLE = "ZMQCHAT_SECRET"  # nosec B105 # noqa: S105 - the name of the variable
-PREVIOUS_SECRET_VARIABLE = "ZMQCHAT_PREVIOUS_SECRET"  # nosec B105 # noqa: S105 - likewise
-DB_PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - likewise
+SECRET_VARIABLE = "ZMQCHAT_SECRET"  # noqa: S105 - the name of the variable
+PREVIOUS_SECRET_VARIABLE = "ZMQCHAT_PREVIOUS_SECRET"  # noqa: S105 - likewise
+DB_PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # noqa: S105 - likewise
 HEARTBEAT_VARIABLE = "ZMQCHAT_HEARTBEAT_URL"
 RECOVERY_KEY_VARIABLE = "ZMQCHAT_RECOVERY_KEY"  # makes zmqchat daily-backup use restic
 OFFSITE_VARIABLE = "ZMQCHAT_OFFSITE_TARGET"

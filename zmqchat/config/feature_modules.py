@@ -4,8 +4,6 @@ They are found by file name, as migrations are. No caller can then forget to pas
 command loads only these small modules instead of every feature.
 """
 
-from __future__ import annotations
-
 import functools
 from importlib import import_module
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Matches a customer's fields to the rules of teams, such as ``Plan = Enterprise``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from zmqchat.config.formats import split_field_rule

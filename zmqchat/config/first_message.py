@@ -1,7 +1,5 @@
 """Matches a first message to the words and senders of teams; see docs/owners/teams.md."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

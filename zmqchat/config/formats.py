@@ -3,8 +3,6 @@
 `rules` validates combinations of values.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import string

@@ -1,7 +1,5 @@
 """The configuration of a container that has none: one node on port 8000 of every interface."""
 
-from __future__ import annotations
-
 import json
 import os
 

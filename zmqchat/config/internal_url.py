@@ -3,8 +3,6 @@
 A shared public URL leads to any node, and behind NAT it may be unreachable from the inside.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 

@@ -1,7 +1,5 @@
 """Derives a node's entry from its host, in a cluster without a list; see the section ``join``."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import ipaddress

@@ -1,7 +1,5 @@
 """Reads the definition of each configuration key from the annotations in `schema`."""
 
-from __future__ import annotations
-
 import enum
 import functools
 from types import UnionType

@@ -3,8 +3,6 @@
 Command-line options for an unlisted node are validated by the same rules.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 They are no errors: containers have their own addresses, and can still share a file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from urllib.parse import urlsplit
 

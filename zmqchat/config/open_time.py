@@ -1,7 +1,5 @@
 """Measures how much of a time span lies within a site's opening hours."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Callable, Iterator
 

@@ -4,8 +4,6 @@ A shift belongs to the day on which it starts, and may end on the next day. When
 time starts or ends, a shift from 22:00 to 06:00 is an hour shorter or longer.
 """
 
-from __future__ import annotations
-
 import datetime
 import functools
 import re

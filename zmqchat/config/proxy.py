@@ -1,7 +1,5 @@
 """The credentials for ``outgoing_proxy.url``, for every HTTP client."""
 
-from __future__ import annotations
-
 import base64
 import os
 from collections.abc import Mapping

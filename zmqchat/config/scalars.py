@@ -5,8 +5,6 @@ reading of a value is valid but surprising, it still applies, with a warning: ex
 must keep their meaning.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any, NamedTuple, get_args

@@ -5,8 +5,6 @@ Each key is defined once, by its field's annotations and its section's docstring
 `EDITABLE` can also be set in the browser; see `cards`.
 """
 
-from __future__ import annotations
-
 from typing import Annotated
 from urllib.parse import urlsplit
 

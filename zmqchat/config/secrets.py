@@ -8,8 +8,6 @@ Errors never contain a secret, since they are logged. Signing secrets are not pa
 that printing it cannot reveal them.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import os

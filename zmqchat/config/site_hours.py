@@ -1,7 +1,5 @@
 """Looks up a site's opening hours. Sites without their own hours use those of the desk."""
 
-from __future__ import annotations
-
 import datetime
 import functools
 

@@ -4,8 +4,6 @@ Deadlines are never stored, so a change of the hours or targets applies to every
 once. `zmqchat.store.settings.past_rules` keeps the earlier values for the waits that have ended.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 

@@ -1,7 +1,5 @@
 """Matches a customer's page and language to the rules of a team; see docs/owners/teams.md."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import NamedTuple

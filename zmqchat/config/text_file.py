@@ -3,8 +3,6 @@
 Windows editors produce both encodings. Legacy code pages are rejected, not guessed.
 """
 
-from __future__ import annotations
-
 import codecs
 import errno
 from pathlib import Path

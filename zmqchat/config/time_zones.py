@@ -1,7 +1,5 @@
 """The time zones that a menu offers. Browsers list outdated names, such as Asia/Calcutta."""
 
-from __future__ import annotations
-
 import functools
 from importlib import resources
 

@@ -3,8 +3,6 @@
 A switch that admins can set in the browser is left out: the file alone cannot show its state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config.schema import Config

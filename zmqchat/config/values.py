@@ -1,7 +1,5 @@
 """Normalizes and validates values by the definition of their key; see `key_specs`."""
 
-from __future__ import annotations
-
 import datetime
 import difflib
 import re

@@ -4,8 +4,6 @@ YAML guesses the type of a value from its spelling. Values are therefore returne
 objects, which `scalars` converts by the schema.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 from collections.abc import Iterable
@@ -176,7 +174,7 @@ def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
 def parse_yaml(text: str, source: str) -> object:
     """Like `read_yaml`, for a text. Errors start with ``source``."""
     try:
-        raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
+        raw: object = yaml.load(text, _Loader)  # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         position = f"{_error_position(text, error)}: " if mark else ""
@@ -221,7 +219,7 @@ def _describe_unquoted(text: str, error: yaml.MarkedYAMLError) -> str | None:
 def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     """Return the position of an error; the parser may report it on a line after its cause."""
     mark, start = error.problem_mark or error.context_mark, error.context_mark
-    assert mark is not None  # nosec B101 # noqa: S101 - the caller has checked it
+    assert mark is not None  # noqa: S101 - the caller has checked it
     current_line = mark.line + 1
     lines = text.splitlines()
     content_lines = [

@@ -1,7 +1,5 @@
 """Scripted customers. Each asks a question, and replies to answers until its lines run out."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """A mail server that accepts every e-mail and discards it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

@@ -3,8 +3,6 @@
 Each connection carries one request, so the relay reads only two heads, and copies the rest.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

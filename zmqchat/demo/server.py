@@ -1,7 +1,5 @@
 """The demo's web server: the link that signs in to the desk, and the shop's website."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from collections.abc import AsyncIterator, Sequence

@@ -1,7 +1,5 @@
 """The list of features. The core reaches them only through this list."""
 
-from __future__ import annotations
-
 from importlib import import_module
 
 from zmqchat.features.record import Feature

@@ -1,7 +1,5 @@
 """The record in which a feature declares what it adds to the core."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from types import ModuleType

@@ -3,8 +3,6 @@
 ``pages/ui/language-choice.js`` implements the same rule for the pages.
 """
 
-from __future__ import annotations
-
 import functools
 import logging
 from collections.abc import Collection, Iterable, Mapping

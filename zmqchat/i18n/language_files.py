@@ -4,8 +4,6 @@ A file is named after its language tag. Each of its tables is a *catalogue*: the
 needed together. Parsing all files takes about a second, so tables are parsed on demand.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """Translates the texts that the server generates, such as e-mails and alerts."""
 
-from __future__ import annotations
-
 import datetime
 import functools
 from collections.abc import Mapping

@@ -14,8 +14,6 @@ The authenticator runs in its own thread, so that a busy event loop cannot delay
 Rejected connections are counted and logged.
 """
 
-from __future__ import annotations
-
 import logging
 import signal
 import socket as os_socket

@@ -4,8 +4,6 @@ libzmq emits the same events for all of them, without an error number. Their tim
 either: "no route to host" can arrive as quickly as a refusal.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 

@@ -1,7 +1,5 @@
 """The topics that a node subscribes to, and the dispatch of the frames that it receives."""
 
-from __future__ import annotations
-
 from zmqchat.errors import BadFrame
 from zmqchat.mesh.bus import BusCounts, Sink
 from zmqchat.mesh.seal import Seal

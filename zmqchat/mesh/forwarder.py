@@ -8,8 +8,6 @@ libzmq's proxy copies the frames. It runs in a separate thread, because only ter
 stops it, and that call blocks until both sockets are closed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import signal

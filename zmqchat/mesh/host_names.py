@@ -9,8 +9,6 @@ and every `REFRESH_S` while the link is up. If a name has several addresses, the
 IPv4 first. If a lookup fails, the last known address is used.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ipaddress

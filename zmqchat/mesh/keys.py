@@ -8,8 +8,6 @@ During a key rotation there are two pairs. A CURVE server uses only one pair and
 which, so the connecting end switches to the other pair after `MAX_FAILURES` failed handshakes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple, Self
 

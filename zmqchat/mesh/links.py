@@ -33,8 +33,6 @@ may be using the other mesh key; `ServerKeys` decides when to try it.
 libzmq is only given IP addresses; `HostResolver` resolves host names.
 """
 
-from __future__ import annotations
-
 import asyncio
 import enum
 import errno

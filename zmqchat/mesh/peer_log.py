@@ -9,8 +9,6 @@ with 4.3.5). A node with swapped endpoints causes that on both ports. Without ke
 closes first, which looks like a port check; but a node tries several times per second.
 """
 
-from __future__ import annotations
-
 import collections
 import dataclasses
 import logging

@@ -11,8 +11,6 @@ After `DRAIN_LIMIT` items, reading continues in the next event-loop iteration so
 run. Every SUB socket must be read, or it will not resubscribe when a publisher restarts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -16,8 +16,6 @@ forwarder needs no secret. A node that starts later can therefore be sent a reco
 which is like a late frame; `cluster.admission` drops those of earlier incarnations.
 """
 
-from __future__ import annotations
-
 import array
 import itertools
 import secrets

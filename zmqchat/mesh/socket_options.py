@@ -22,8 +22,6 @@ Reasons for the options:
 - CONFLATE is never set, because it keeps only the newest frame.
 """
 
-from __future__ import annotations
-
 import errno
 import secrets
 

@@ -4,8 +4,6 @@ A host name can resolve to a public address at first and to an internal one late
 connection checks the address that it actually connects to.
 """
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import ipaddress

@@ -1,7 +1,5 @@
 """The parameters of OAuth's authorization code flow with PKCE (RFC 7636)."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 

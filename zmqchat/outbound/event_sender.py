@@ -3,8 +3,6 @@
 Results are stored in one batch per poll.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Collection, Sequence

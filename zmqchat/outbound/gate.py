@@ -1,7 +1,5 @@
 """Limits the connections to one receiver, and probes it with one item at a time while it fails."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import enum
@@ -120,4 +118,4 @@ class Gate:
         now = time.monotonic()
         if now >= self._paused_until:  # concurrent attempts count as one
             self._pause_s = min(pause_s, MAX_PAUSE_S)
-            self._paused_until = now + self._pause_s * random.uniform(0.5, 1)  # nosec B311 # noqa: S311 - jitter
+            self._paused_until = now + self._pause_s * random.uniform(0.5, 1)  # noqa: S311 - jitter

@@ -7,8 +7,6 @@ Connections are reused, and a server may close one just as a request arrives. A 
 is then sent once more. Any other is never sent twice.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import os

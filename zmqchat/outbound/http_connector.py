@@ -6,8 +6,6 @@ No documented API reports a reset or tunnels plain HTTP. Those two use public me
 selects another handler.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import io

@@ -1,7 +1,5 @@
 """The content of an HTTP request, and its response."""
 
-from __future__ import annotations
-
 import calendar
 import time
 from collections.abc import Awaitable, Callable, Mapping

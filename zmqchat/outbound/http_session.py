@@ -4,8 +4,6 @@ The proxy gets the IP address that was checked, so a second lookup cannot lead i
 Internal addresses, where they are allowed, are contacted directly.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gzip

@@ -1,7 +1,5 @@
 """A node's senders: those for the webhooks and e-mail in the settings, and those of features."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any

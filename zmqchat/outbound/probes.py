@@ -1,7 +1,5 @@
 """Checks that a service is reachable, without sending anything. Works without a node."""
 
-from __future__ import annotations
-
 import asyncio
 
 from zmqchat.outbound.http import CheckedHttpClient

@@ -1,7 +1,5 @@
 """Reports the results of attempts in the health record and in the log."""
 
-from __future__ import annotations
-
 import dataclasses
 import logging
 import math

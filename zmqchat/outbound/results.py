@@ -1,7 +1,5 @@
 """How an attempt to send something can end."""
 
-from __future__ import annotations
-
 import enum
 from http.client import responses
 

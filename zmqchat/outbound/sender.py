@@ -8,8 +8,6 @@ Items with the same ordering key are delivered one after another. Different keys
 parallel, so that a slow one does not delay the others.
 """
 
-from __future__ import annotations
-
 import abc
 import asyncio
 import logging

@@ -3,8 +3,6 @@
 They are cleaned here as well as on entry, since earlier releases stored them unchecked.
 """
 
-from __future__ import annotations
-
 import unicodedata
 
 from zmqchat.protocol.names import one_line

@@ -1,7 +1,5 @@
 """Posts events to a webhook, in order within each conversation."""
 
-from __future__ import annotations
-
 import secrets
 import time
 from collections import deque

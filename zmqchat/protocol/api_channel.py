@@ -1,7 +1,5 @@
 """The requests and webhooks of the API channel: see docs/developers/api-channel.md."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Annotated, Literal
 

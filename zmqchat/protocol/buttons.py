@@ -4,8 +4,6 @@ The labels are stored only as the last lines of the text, together with their nu
 simple clients therefore show a list; masking, search and erasure need no code for buttons.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.errors import ErrorCode, Refused

@@ -8,8 +8,6 @@ Every pattern looks at a bounded part of the text or never backtracks, so the ti
 Checking costs about 2 µs per digit, in the event loop, so it is limited to `MAX_CHECKED_DIGITS`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

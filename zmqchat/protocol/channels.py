@@ -1,7 +1,5 @@
 """The records of channels: the ways in which customers write, other than the website's chat."""
 
-from __future__ import annotations
-
 import enum
 from typing import Literal
 

@@ -4,8 +4,6 @@ A page can send arbitrary values. These unverified values are stored in the fiel
 that the site's server has signed are stored separately, in the field ``proven``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import unicodedata

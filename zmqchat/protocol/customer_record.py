@@ -1,7 +1,5 @@
 """A customer's record, which only the team sees: a note, and the back end's fields."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import InvalidField

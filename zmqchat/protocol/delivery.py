@@ -1,7 +1,5 @@
 """What became of an answer that leaves the chat, for example by e-mail."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

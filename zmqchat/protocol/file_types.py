@@ -8,8 +8,6 @@ detected type, so that a text file is always opened as text.
 Where `OTHER_TYPE` is allowed, any other file but a program gets that type, and keeps its name.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 import unicodedata

@@ -4,8 +4,6 @@ Anything else stays as it was typed, so no text is invalid. Parsing takes linear
 ``pages/chat/formatting/parse.js`` has the same rules, and one table of examples tests both.
 """
 
-from __future__ import annotations
-
 import html
 import itertools
 import re

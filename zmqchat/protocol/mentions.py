@@ -3,8 +3,6 @@
 `pages/desk/writing/mention-text.js` is the counterpart for the picker and the guard.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple

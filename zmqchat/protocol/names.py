@@ -6,8 +6,6 @@ A name must have visible characters, and must not change the direction of the te
 as a list of names or a log line.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

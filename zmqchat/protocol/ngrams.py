@@ -12,8 +12,6 @@ This module must not depend on the database. `search_text` normalises the text f
 digits, combining marks and symbols such as emoji are searchable; everything else is a separator.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import unicodedata

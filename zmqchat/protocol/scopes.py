@@ -1,7 +1,5 @@
 """Scopes, which limit a token to some REST operations. No scope includes another."""
 
-from __future__ import annotations
-
 import enum
 
 

@@ -4,8 +4,6 @@ Search ignores case, accents, character width, vowel points, numeral systems and
 numbers. `pages/ui/search-text.js` implements the same rules; a test compares the two.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

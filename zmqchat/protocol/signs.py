@@ -4,8 +4,6 @@ The copy has the same length, so a match's offsets apply to the original, which 
 and shown. Never fold passwords, tokens or addresses. `pages/ui/signs.js` is the same in the pages.
 """
 
-from __future__ import annotations
-
 _ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each script's zero, which is followed by its digits 1 to 9
 DIGITS = {chr(ord(zero) + digit): str(digit) for zero in _ZEROS for digit in range(10)}
 _FULL_WIDTH_OFFSET = ord("！") - ord("!")

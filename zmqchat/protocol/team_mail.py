@@ -3,8 +3,6 @@
 Microsoft Graph can drop custom headers and replace the Message-ID, so References has a mark too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from email.message import EmailMessage
 

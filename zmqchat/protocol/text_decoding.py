@@ -1,7 +1,5 @@
 """Turns the bytes of a mail or an imported file into text."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import re

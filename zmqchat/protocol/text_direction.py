@@ -4,8 +4,6 @@ Browsers and mail programs take a text's direction from its first letter, and af
 letter they reverse the groups of a phone number. ``pages/ui/direction.js`` has the same rules.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Callable

@@ -11,8 +11,6 @@ name and an HMAC over the user and session names. A page sends the proof as a We
 because browsers let scripts set no other handshake header. Nodes never select that subprotocol.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import enum
@@ -113,7 +111,7 @@ class Purpose(enum.StrEnum):
     RATING = "rating"  # rating one answer; `sub` is its id, and `role` is `RATING_ROLE`
     TYPED_ADDRESS = "typed address"  # held by the browser in which the address `jti` was entered
     COMMAND = "command"  # authenticates CLI commands to nodes
-    PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
+    PASSWORD_RESET = "password reset"  # noqa: S105 - from the link in an e-mail
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor
     CONFIRM_RESET = "reset factor"  # to confirm a password reset with a second factor
     ENROLMENT = "enrolment"  # to finish a sign-in by adding a required second factor

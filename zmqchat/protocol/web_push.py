@@ -1,7 +1,5 @@
 """The web push protocol: subscriptions, encryption (RFC 8291) and sender identity (RFC 8292)."""
 
-from __future__ import annotations
-
 import functools
 import re
 from urllib.parse import urlsplit

@@ -4,8 +4,6 @@ The signature is an HMAC over the event's id, the time of the request and its bo
 forged requests, and replays of old ones.
 """
 
-from __future__ import annotations
-
 import base64
 import enum
 import hmac
@@ -17,7 +15,7 @@ from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryReport
 
-SECRET_PREFIX = "whsec_"  # nosec B105 # noqa: S105 - not a secret
+SECRET_PREFIX = "whsec_"  # noqa: S105 - not a secret
 MAX_CLOCK_DIFFERENCE_S = 300
 
 

@@ -4,8 +4,6 @@ A value that is set in nodes.yaml is *locked*, and cannot be changed here. All f
 blocking. Each runs in one serialized transaction, since validation rules can span several cards.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import ipaddress

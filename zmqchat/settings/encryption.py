@@ -1,7 +1,5 @@
 """Encrypts stored secrets with keys derived from the cluster's secret."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 

@@ -1,7 +1,5 @@
 """The current settings of a running node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -3,8 +3,6 @@
 The core needs them because, without ``mail.server``, a mailbox sends all of its e-mail.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 

@@ -3,8 +3,6 @@
 Invalid stored values are reported and ignored, so they cannot stop a node.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from typing import Any

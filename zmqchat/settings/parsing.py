@@ -3,8 +3,6 @@
 Forms are more lenient than nodes.yaml, because they immediately show how the input was parsed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any

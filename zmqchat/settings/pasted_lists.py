@@ -1,7 +1,5 @@
 """Splits typed or pasted lists of words and senders into their entries."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """The first names and pictures that customers may see, if an admin and the agent opt in."""
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ An id can be used again, and its next owner must not inherit secrets or tokens. 
 file change, so each starting node compares its file with the database.
 """
 
-from __future__ import annotations
-
 import logging
 
 from zmqchat.config.cards import CardId

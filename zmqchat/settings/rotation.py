@@ -1,7 +1,5 @@
 """Moves the stored secrets to a new cluster secret, and stores rotated refresh tokens."""
 
-from __future__ import annotations
-
 from zmqchat.config.cards import CardId
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.mail_accounts import MAIL_ACCOUNT_SECTION, MailAccount

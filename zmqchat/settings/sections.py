@@ -4,8 +4,6 @@ A feature lists its sections as ``SECTIONS`` in its own ``settings.py``; see
 docs/contributing/features.md.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import functools
@@ -212,7 +210,7 @@ _CORE_SECTIONS = (
     ),
     SettingsSection(
         "webhook",
-        Webhook(url="", secret_file=""),  # nosec B106
+        Webhook(url="", secret_file=""),
         list_key="webhooks",
         id_key="",
         id_format=_WEBHOOK_ID,
@@ -222,7 +220,7 @@ _CORE_SECTIONS = (
     SettingsSection("team", TeamConfig(id="", name=""), list_key="teams"),
     SettingsSection(
         GROUP_CHAT_SECTION,
-        GroupChatConfig(id="", secret_file=""),  # nosec B106
+        GroupChatConfig(id="", secret_file=""),
         list_key="group_chats",
         secret=SecretOrigin.ENTERED,
     ),

@@ -4,8 +4,6 @@ A feature adds its own with ``list_services`` in its ``settings.py``, and record
 ``store.health``. Status, doctor, metrics and the bell then include them.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Awaitable, Callable, Iterable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Rejects changes to single sign-on that could lock all admins out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config.sections.sso import SsoConfig

@@ -4,8 +4,6 @@
 - ``case_events: true`` stands for a webhook's event ``case``.
 """
 
-from __future__ import annotations
-
 from zmqchat.config.cards import Values
 from zmqchat.protocol.webhooks import DEFAULT_WEBHOOK_KINDS, EventKind
 

@@ -1,7 +1,5 @@
 """A node's in-memory directory of teams and account permissions; `LiveSettings` refreshes it."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Mapping
 from typing import Protocol

@@ -1,7 +1,5 @@
 """Converts stored settings to and from YAML in the layout of nodes.yaml, without secrets."""
 
-from __future__ import annotations
-
 import math
 import secrets
 from collections.abc import Iterator

@@ -8,8 +8,6 @@ Within a feature, list the referring table first. To run an entry later, set ``a
 of a core entry. The export of one person uses the reverse order, and so starts with the account.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 

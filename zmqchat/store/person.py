@@ -1,7 +1,5 @@
 """A person who is being erased, and helpers that find their rows; see `declarations`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The Tornado application: routes of the WebSocket, the REST API, pages and static files."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Reads the Authorization header, which a proxy may remove, replace or use for its own password."""
 
-from __future__ import annotations
-
 import base64
 from typing import NamedTuple
 
@@ -11,7 +9,7 @@ from zmqchat.protocol.tokens import COMMAND_SCHEME
 
 TOKEN_END_CHARS = 4
 # An invalid token, whose refusal shows `zmqchat doctor` whether the header arrives.
-PROBE_TOKEN = "zmqchat-doctor"  # nosec B105 # noqa: S105
+PROBE_TOKEN = "zmqchat-doctor"  # noqa: S105
 # Once a proxy has asked for one of these, a browser adds it to requests by itself.
 _BROWSER_SCHEMES = ("basic", "digest", "negotiate", "ntlm")
 

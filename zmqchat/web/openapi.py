@@ -1,7 +1,5 @@
 """Builds the OpenAPI document from the `operation` declarations, and serves it."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import json

@@ -3,8 +3,6 @@
 Both name only the route's pattern, because paths and queries contain customers' names and tokens.
 """
 
-from __future__ import annotations
-
 import logging
 
 from prometheus_client import CollectorRegistry, Histogram

@@ -1,7 +1,5 @@
 """The REST routing table, built from the `operation` declarations of the handlers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import ModuleType

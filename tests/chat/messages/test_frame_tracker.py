@@ -1,7 +1,5 @@
 """FrameTracker: detection of missed chat frames."""
 
-from __future__ import annotations
-
 import math
 import random
 

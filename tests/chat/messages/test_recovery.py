@@ -1,7 +1,5 @@
 """Recovery of stored messages whose frames were lost."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

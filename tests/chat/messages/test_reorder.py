@@ -1,7 +1,5 @@
 """Reorder buffers: deliver, hold or drop items, and report gaps."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Scheduled and held messages on two nodes, one of which may crash at any step."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import time

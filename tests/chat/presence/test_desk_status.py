@@ -1,7 +1,5 @@
 """Customers are promised an agent only if one is present, sees them, and their site is open."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 

@@ -1,7 +1,5 @@
 """Desks that connect together share their node's work."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest import mock
 

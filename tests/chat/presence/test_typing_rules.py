@@ -1,7 +1,5 @@
 """Activities: which typing and viewing updates are forwarded."""
 
-from __future__ import annotations
-
 import itertools
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Typing and viewing indicators on two nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from pathlib import Path

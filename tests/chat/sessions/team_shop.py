@@ -1,7 +1,5 @@
 """Two nodes with ``visibility: teams``, and an account for every role."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

@@ -1,7 +1,5 @@
 """The sessions of a node, and the bounded queue of each."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.client import DESK, identity_of

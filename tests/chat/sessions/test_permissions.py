@@ -1,7 +1,5 @@
 """Permissions to send, read and type."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.chat.sessions.permissions import (

@@ -1,7 +1,5 @@
 """Single session on two nodes: a newer login closes the older ones."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

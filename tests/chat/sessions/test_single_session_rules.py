@@ -1,7 +1,5 @@
 """ExclusiveSessions: which sessions a login closes."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

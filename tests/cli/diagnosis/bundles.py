@@ -1,7 +1,5 @@
 """Reads the support bundle."""
 
-from __future__ import annotations
-
 import tarfile
 from typing import Any
 

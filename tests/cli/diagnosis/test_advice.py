@@ -1,7 +1,5 @@
 """The advice of `zmqchat doctor` fits where it runs."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """`zmqchat doctor` reports missing and outdated backups of a server."""
 
-from __future__ import annotations
-
 import os
 import time
 

@@ -1,7 +1,5 @@
 """`zmqchat doctor` and `bundle`, on a cluster with faults."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

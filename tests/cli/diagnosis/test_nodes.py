@@ -1,7 +1,5 @@
 """Commands that look for nodes while the database is down."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

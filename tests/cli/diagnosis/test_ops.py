@@ -1,7 +1,5 @@
 """`zmqchat status`, `conns`, `kick` and `drain`, on a real cluster with faults."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

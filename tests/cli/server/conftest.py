@@ -1,7 +1,5 @@
 """An installation in a temporary folder. tests/system/server runs a real one under systemd."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

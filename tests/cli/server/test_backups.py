@@ -1,7 +1,5 @@
 """`zmqchat server backup` with backup files, and the input of the commands for restic."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The checks before a setup. Addresses are only compared, never contacted."""
 
-from __future__ import annotations
-
 import os
 import socket
 from ipaddress import ip_address

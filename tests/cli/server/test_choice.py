@@ -1,7 +1,5 @@
 """The rules for choosing and sparing snapshots, without restic."""
 
-from __future__ import annotations
-
 import io
 import random
 from datetime import UTC, datetime

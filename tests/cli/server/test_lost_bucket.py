@@ -1,7 +1,5 @@
 """A server with moved files loses its machine and its bucket, after a month of backups."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Root beside the service account, with real owners. The account is `nobody`."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

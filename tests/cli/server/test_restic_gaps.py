@@ -1,7 +1,5 @@
 """The words in which restic 0.14 to 0.19 reports a partial result, while it exits with 0."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.cli.server.programs import ProgramError

@@ -1,7 +1,5 @@
 """The files that a setup writes, and those that it leaves alone."""
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -1,7 +1,5 @@
 """An off-site target in the bucket of the moved files."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What OpenSSH requires of the key for an SFTP target; see also tests/cli/test_daily_backup.py."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

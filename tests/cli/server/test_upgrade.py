@@ -1,7 +1,5 @@
 """An upgrade's plan, its refusals, and its interruption."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import sys

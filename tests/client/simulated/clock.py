@@ -1,7 +1,5 @@
 """An event loop that jumps to its next timer whenever nothing else can happen."""
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 

@@ -1,7 +1,5 @@
 """Scripted nodes with one database, and the programs that connect to them."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

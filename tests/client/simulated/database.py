@@ -1,7 +1,5 @@
 """The messages that scripted nodes serve."""
 
-from __future__ import annotations
-
 import itertools
 
 from tests.client.simulated.clock import now_ms

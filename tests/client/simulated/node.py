@@ -5,8 +5,6 @@ handshake), ``history``, ``list`` and ``case``. Over the WebSocket: ``welcome``,
 ``resume``, ``heads``, and ``other``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import dataclasses

@@ -1,7 +1,5 @@
 """Subscribes a device to the tests' push service."""
 
-from __future__ import annotations
-
 from tests.outbound.admin_requests import post
 from tests.support.accounts import ask, data_of
 from zmqchat.config.sections.alerts import Alerts

@@ -1,7 +1,5 @@
 """Alert e-mails, as a real SMTP server receives them."""
 
-from __future__ import annotations
-
 import datetime
 import re
 

@@ -1,7 +1,5 @@
 """Announcements to all connected users, on two nodes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.chat.two_nodes import Client, two_nodes

@@ -1,7 +1,5 @@
 """Storing and polling announcements."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.store.stores import TempDatabase, opened

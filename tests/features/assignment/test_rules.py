@@ -1,7 +1,5 @@
 """The decisions of automatic assignment."""
 
-from __future__ import annotations
-
 from zmqchat.config import Routing
 from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.queries import WaitingCase

@@ -1,7 +1,5 @@
 """A restore keeps tokens revoked and accounts disabled, but only on evidence."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import subprocess

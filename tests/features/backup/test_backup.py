@@ -1,7 +1,5 @@
 """Backup, verification and restore."""
 
-from __future__ import annotations
-
 import gzip
 import sqlite3
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A restore over a damaged database repeats what it can prove, and names the rest."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Restores to database servers that limit the size of a transaction."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

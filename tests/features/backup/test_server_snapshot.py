@@ -1,7 +1,5 @@
 """Backups of a database server: their memory, disk space and deduplication."""
 
-from __future__ import annotations
-
 import shutil
 import tracemalloc
 

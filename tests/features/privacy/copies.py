@@ -1,7 +1,5 @@
 """Finds the copies of a text in a database, and removes them by erasure or retention."""
 
-from __future__ import annotations
-
 from tests.store.stores import TempDatabase
 from tests.support.dates import confirm_date
 from zmqchat.config import Retention

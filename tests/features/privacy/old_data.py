@@ -1,7 +1,5 @@
 """Stores data that is old enough for retention to delete."""
 
-from __future__ import annotations
-
 from tests.store.messages.uploading import upload, with_file
 from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.features.privacy.purge import DAY_MS

@@ -1,7 +1,5 @@
 """Stores, exports and erases the data of a person."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -3,8 +3,6 @@
 The tests search every column of every table, so they also cover tables that are added later.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Admins export and erase customers through a node."""
 
-from __future__ import annotations
-
 import json
 import threading
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The declarations of features: their order, and their use by export, erasure and purge."""
 
-from __future__ import annotations
-
 import re
 from unittest import mock
 

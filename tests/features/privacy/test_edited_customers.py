@@ -1,7 +1,5 @@
 """The name that an agent has replaced is still personal data."""
 
-from __future__ import annotations
-
 from tests.store.stores import TempDatabase, opened
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy

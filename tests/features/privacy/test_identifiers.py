@@ -1,7 +1,5 @@
 """Recognising a person in searches, notes and other texts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

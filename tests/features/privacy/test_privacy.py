@@ -1,7 +1,5 @@
 """Privacy exports, erasures and purges."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 from typing import Any

@@ -1,7 +1,5 @@
 """Deletions and imports on a server that logs rows for replicas, and limits transactions."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Daily retention, and the timed worker that runs it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.features.privacy.old_data import NOW_MS, fill

@@ -1,7 +1,5 @@
 """The search of a store, and its index."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.store.stores import draft, store_draft

@@ -1,7 +1,5 @@
 """Search by REST."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

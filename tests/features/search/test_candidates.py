@@ -1,7 +1,5 @@
 """Every way of finding candidates gives the same results, and none reads the whole store."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

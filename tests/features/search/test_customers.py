@@ -1,7 +1,5 @@
 """Finding customers by name and e-mail address."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

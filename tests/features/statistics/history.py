@@ -1,7 +1,5 @@
 """A random history of questions, answers and ratings."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import random

@@ -1,7 +1,5 @@
 """Builds periods, and compares their figures with their lists."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import statistics

@@ -1,7 +1,5 @@
 """Statistics over REST, and attribution of visitors to sites."""
 
-from __future__ import annotations
-
 import csv
 import io
 from pathlib import Path

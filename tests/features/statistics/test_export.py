@@ -1,7 +1,5 @@
 """The page's way of counting, and its export."""
 
-from __future__ import annotations
-
 import csv
 import dataclasses
 import io

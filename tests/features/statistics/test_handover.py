@@ -1,7 +1,5 @@
 """After a bot's handover, its answer stays in its row, and the team's wait begins."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 

@@ -1,7 +1,5 @@
 """The team's figures leave out junk, and say how much."""
 
-from __future__ import annotations
-
 import dataclasses
 
 from tests.features.statistics.history import ms

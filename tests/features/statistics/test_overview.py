@@ -1,7 +1,5 @@
 """The figures of the statistics page, and the conversations behind them."""
 
-from __future__ import annotations
-
 import datetime
 import random
 

@@ -3,8 +3,6 @@
 ``ZMQCHAT_WEEK_SEEDS="$(seq 50)"`` plays other weeks.
 """
 
-from __future__ import annotations
-
 import csv
 import dataclasses
 import datetime

@@ -1,7 +1,5 @@
 """Team statistics, compared with a direct count over a random history."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import datetime

@@ -1,7 +1,5 @@
 """How each way of handling a question counts: for the target, and as a closed topic."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.features.statistics.history import ms

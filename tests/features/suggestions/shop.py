@@ -1,7 +1,5 @@
 """A node with three replies."""
 
-from __future__ import annotations
-
 import contextlib
 
 from tests.support.model import model_ready

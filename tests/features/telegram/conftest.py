@@ -1,7 +1,5 @@
 """The mock of the Bot API."""
 
-from __future__ import annotations
-
 import importlib
 
 import pytest

@@ -1,7 +1,5 @@
 """The translation between our records and the Bot API."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """A customer in Telegram, and an agent who uses the REST API."""
 
-from __future__ import annotations
-
 import logging
 
 from tests.features.messengers.nodes import messenger_node

@@ -4,8 +4,6 @@ Each node has a wall clock, and reads the database's time from one of its member
 server. The event loop keeps the real time, so that a simulated minute causes no network timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import dataclasses

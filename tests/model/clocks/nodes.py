@@ -1,7 +1,5 @@
 """A node on a simulated machine, whose jobs run by simulated timers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import time

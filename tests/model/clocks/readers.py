@@ -1,7 +1,5 @@
 """Clients that record what they receive, and can be kept away from the nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from collections.abc import Sequence

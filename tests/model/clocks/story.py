@@ -2,8 +2,6 @@
 
 # ruff: noqa: T201 - a failed test shows its steps
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

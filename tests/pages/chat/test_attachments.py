@@ -1,7 +1,5 @@
 """Attachments: choosing, sending, displaying and downloading."""
 
-from __future__ import annotations
-
 import base64
 import re
 from pathlib import Path

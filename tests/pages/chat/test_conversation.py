@@ -1,7 +1,5 @@
 """Messages and read marks between a customer on one node and the desk on another."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Message text rendering: links, long texts and combining marks."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Unit tests of individual page modules, run in a browser."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

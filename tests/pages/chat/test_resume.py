@@ -1,7 +1,5 @@
 """Catching up on messages that a page missed while disconnected."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

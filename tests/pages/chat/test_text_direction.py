@@ -1,7 +1,5 @@
 """Texts of mixed directions, measured as the browser lays them out."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Conversation rendering: days, groups, unread markers and read receipts."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Typing and viewing indicators: shown immediately and never stale."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """Drafts, and how the browser retains them until the message is stored."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The text box: Enter with and without an input method (IME), and length limits."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

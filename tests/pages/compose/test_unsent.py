@@ -1,7 +1,5 @@
 """Unsent messages are retained and retried; only the user can discard them."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """Uploading attachments: progress, size limit, failures and retries."""
 
-from __future__ import annotations
-
 import io
 import random
 from pathlib import Path

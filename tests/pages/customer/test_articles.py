@@ -1,7 +1,5 @@
 """Help articles in the customer's chat, while the shop is closed."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """The contact form, and the pages that a site's customers reach by e-mail or by mistake."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The automatic message below an unanswered question, and its field for an e-mail address."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """The customer page on a phone: the on-screen keyboard, prompts and large text."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

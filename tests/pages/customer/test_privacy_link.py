@@ -1,7 +1,5 @@
 """The link to a site's privacy notice."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

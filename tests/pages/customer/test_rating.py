@@ -1,7 +1,5 @@
 """The prompt for a rating, after a conversation is marked as done."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

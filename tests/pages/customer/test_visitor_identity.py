@@ -1,7 +1,5 @@
 """Visitors in accounts mode: the lifecycle of the identity stored in the browser."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """The desk in accounts mode: signing in and out, display names and availability."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """The example bot, docs/bot.py, between customers and human agents."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

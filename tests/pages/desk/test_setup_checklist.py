@@ -1,7 +1,5 @@
 """A new admin's desk: checklist, restore banner, and the shared header."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """Keyboard shortcuts for switching conversations, and their list in the palette."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Teams as customers, agents, leads and auditors see them."""
 
-from __future__ import annotations
-
 import json
 import re
 

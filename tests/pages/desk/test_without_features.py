@@ -1,7 +1,5 @@
 """The desk and the customer's page on a node that has only the core's routes."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import urlsplit
 

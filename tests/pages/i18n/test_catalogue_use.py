@@ -1,7 +1,5 @@
 """Translations: every text of the pages comes from a catalogue."""
 
-from __future__ import annotations
-
 import re
 from html.parser import HTMLParser
 from itertools import count, takewhile

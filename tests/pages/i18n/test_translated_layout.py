@@ -1,7 +1,5 @@
 """Nothing is cut off, overlaps or is wrongly mirrored in long, right-to-left and tall scripts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A mail server for nodes, and the links in its e-mails."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

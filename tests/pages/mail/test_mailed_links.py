@@ -1,7 +1,5 @@
 """The page behind the links in e-mails: opening a conversation, and unsubscribing."""
 
-from __future__ import annotations
-
 import re
 import time
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """The scenario of ``scripts/restarts balancer``."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.balancers import BALANCERS, BalancedCluster, require_program

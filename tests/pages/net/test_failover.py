@@ -1,7 +1,5 @@
 """Pages whose node is killed move to another node, and lose no message."""
 
-from __future__ import annotations
-
 import signal
 
 import pytest

@@ -1,7 +1,5 @@
 """Pages behind nginx, which caches too much, and answers like an ingress without a ready node."""
 
-from __future__ import annotations
-
 import getpass
 import re
 

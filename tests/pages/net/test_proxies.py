@@ -1,7 +1,5 @@
 """Pages behind an nginx that removes a header, or that demands a session of its own."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from functools import partial
 from urllib.parse import urlsplit

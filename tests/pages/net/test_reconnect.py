@@ -1,7 +1,5 @@
 """A page whose connection is cut, falls silent or is rejected."""
 
-from __future__ import annotations
-
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The desk opened twice: the older page says so, and takes over only when it is asked to."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 

@@ -1,7 +1,5 @@
 """Pages while nodes are upgraded behind one address, where any request may reach any node."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The cluster page for admins: status, connected users and node failures."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Nodes whose settings a test may change."""
 
-from __future__ import annotations
-
 import pytest
 
 

@@ -1,7 +1,5 @@
 """Opens the settings pages, and fills in their forms."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import expect

@@ -1,7 +1,5 @@
 """The Alerts page, and each agent's devices and alert preferences."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

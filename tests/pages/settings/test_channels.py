@@ -1,7 +1,5 @@
 """The menu of the settings, its addresses, and the list of channels."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The page for data retention."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

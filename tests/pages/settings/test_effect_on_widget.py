@@ -1,7 +1,5 @@
 """Settings that an admin saves on one node, as a visitor of the site sees them on another."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The page for opening hours and days off."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """The import page. Files are really imported; for the services, the test plays the run."""
 
-from __future__ import annotations
-
 import time
 
 import msgspec

@@ -1,7 +1,5 @@
 """The import page can describe everything that a report contains."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.importing.format.report import Caution, ImportCounts, Skip

@@ -1,7 +1,5 @@
 """Connecting a mailbox, with Dovecot and Postfix. No preset's server is ever saved."""
 
-from __future__ import annotations
-
 import base64
 import functools
 import re

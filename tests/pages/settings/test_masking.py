@@ -1,7 +1,5 @@
 """The switch for masking, and what a customer's page keeps of a card number."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

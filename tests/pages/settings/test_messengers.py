@@ -1,7 +1,5 @@
 """Connecting messengers. Each node has the address of a local mock for the kind that it uses."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The live preview that the settings pages show in a frame."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The page for replies and articles."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The website's settings, and how every settings form saves: errors, outages and conflicts."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The pages for teams, roles, assignment and the read log."""
 
-from __future__ import annotations
-
 import contextlib
 
 import pytest

@@ -1,7 +1,5 @@
 """The page for webhooks."""
 
-from __future__ import annotations
-
 import contextlib
 
 import pytest

@@ -1,7 +1,5 @@
 """The questions that an admin answers at the first start."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

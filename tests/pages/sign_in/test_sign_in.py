@@ -1,7 +1,5 @@
 """The page where agents sign in."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

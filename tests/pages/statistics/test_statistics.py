@@ -1,7 +1,5 @@
 """The statistics page: ratings, workload, periods and access."""
 
-from __future__ import annotations
-
 import csv
 import re
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The page where admins manage the team."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Locator, Page, expect
 

@@ -1,7 +1,5 @@
 """Accessibility of the customer page and the desk: axe rules, target sizes, themes and toasts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """How the pages show announcements."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

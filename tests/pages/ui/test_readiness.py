@@ -1,7 +1,5 @@
 """A page accepts no input that it would lose, however late a response arrives."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Page, Route, expect
 

@@ -1,7 +1,5 @@
 """A cross-origin site that embeds the widget, and its cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

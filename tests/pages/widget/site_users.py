@@ -1,7 +1,5 @@
 """Tokens and stored identities of a site's users."""
 
-from __future__ import annotations
-
 import time
 
 import jwt

@@ -1,7 +1,5 @@
 """The widget with a keyboard, a screen reader or a phone."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Frame, Page, expect
 

@@ -1,7 +1,5 @@
 """Public agent profiles and suggested questions in the widget."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The card that previews an answer while the chat is closed."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The widget's language, colours and position."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """A closed widget connects later if its node is busy, unless the customer needs it."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

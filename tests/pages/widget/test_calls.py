@@ -1,7 +1,5 @@
 """The widget's calls in single-page apps."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Embedding the widget: the script tag, the JavaScript API and storage."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

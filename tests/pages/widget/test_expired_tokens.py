@@ -1,7 +1,5 @@
 """Expired site tokens, `getToken`, and the end of a guest's chat."""
 
-from __future__ import annotations
-
 import json
 import time
 

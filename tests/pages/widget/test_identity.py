@@ -1,7 +1,5 @@
 """Site identities in the widget: switching users, expiry and multiple tabs."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """People take turns at one browser, with two tabs and two sites. None gets another's words."""
 
-from __future__ import annotations
-
 import json
 import logging
 import random

@@ -1,7 +1,5 @@
 """Origin checks between the host page and the chat frame."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """The widget on a slow network, and with dead or frozen nodes."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 

@@ -1,7 +1,5 @@
 """Pages from the browser's history, and `getToken` calls that fail or answer late."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

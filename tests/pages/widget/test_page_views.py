@@ -1,7 +1,5 @@
 """A signed-in customer's page view, while the chat stays closed."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs the manual's recipes, with the real React and Turbo."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

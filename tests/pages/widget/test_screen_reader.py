@@ -1,7 +1,5 @@
 """A whole chat as the screen reader Orca speaks it, in the widget and at the desk."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The launcher's unread count and the host page's message events."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Page, expect
 

@@ -1,7 +1,5 @@
 """Creates team members, and reads the state of their sign-ins."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import access_checks, accounts
 from zmqchat.store.accounts.factors import Factor, FactorKind

@@ -1,7 +1,5 @@
 """Revoked sign-ins."""
 
-from __future__ import annotations
-
 from tests.store.accounts.staff import ended
 from tests.store.stores import TempDatabase, opened
 from tests.support.dates import confirm_date

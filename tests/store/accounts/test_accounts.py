@@ -1,7 +1,5 @@
 """Accounts, one-time links, disabled and erased users, and the audit log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Password rules, hashing and verification."""
 
-from __future__ import annotations
-
 import unicodedata
 
 import pytest

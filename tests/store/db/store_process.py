@@ -5,8 +5,6 @@
 list with ``[id, seq, duplicate]`` for each draft and the epoch of each login.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

@@ -1,7 +1,5 @@
 """The believed date, in simulated time."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

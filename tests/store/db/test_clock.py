@@ -1,7 +1,5 @@
 """A node's estimate of the database's clock, and how it notices a set-back."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

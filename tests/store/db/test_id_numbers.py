@@ -1,7 +1,5 @@
 """Message ids return from the future, and never repeat."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Message ids: uniqueness, order and format."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

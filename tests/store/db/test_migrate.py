@@ -1,7 +1,5 @@
 """Migrations run once, atomically, and only forwards."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

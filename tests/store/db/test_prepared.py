@@ -1,7 +1,5 @@
 """Queries whose SQL is built only once."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.store.db import key_values

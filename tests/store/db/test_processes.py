@@ -1,7 +1,5 @@
 """Several processes that share one database."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import subprocess

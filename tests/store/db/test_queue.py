@@ -1,7 +1,5 @@
 """Order and limits of the writer's queue."""
 
-from __future__ import annotations
-
 import threading
 import time
 

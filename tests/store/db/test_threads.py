@@ -1,7 +1,5 @@
 """The store's thread pools."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sqlite3

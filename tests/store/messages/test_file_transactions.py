@@ -1,7 +1,5 @@
 """Large files are written and deleted in transactions that don't delay messages."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Any

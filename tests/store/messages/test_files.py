@@ -1,7 +1,5 @@
 """File storage: uploads, attachments, quotas and deletion."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from typing import Any

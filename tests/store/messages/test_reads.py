@@ -1,7 +1,5 @@
 """Reading history, heads and read marks, and the node registry."""
 
-from __future__ import annotations
-
 import asyncio
 
 import msgspec

@@ -1,7 +1,5 @@
 """Scheduled and held messages."""
 
-from __future__ import annotations
-
 import asyncio
 
 import msgspec

@@ -1,7 +1,5 @@
 """Uploads files, and attaches them to messages."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """Subscribes to events, and reads the event queue."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind

@@ -1,7 +1,5 @@
 """The event queue for webhooks and e-mail, and its delivery lease."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 

@@ -1,7 +1,5 @@
 """Login epochs, resumed logins, and drafts from superseded logins."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 

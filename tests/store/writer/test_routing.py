@@ -1,7 +1,5 @@
 """Team selection, and the queries behind automatic assignment."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

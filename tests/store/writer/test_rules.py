@@ -1,7 +1,5 @@
 """The store's settings are one record, and a command cannot forget masking."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.store.stores import change_rules, draft, opened, send

@@ -1,7 +1,5 @@
 """Batched writes: order, deduplication, retries and shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import threading

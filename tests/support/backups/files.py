@@ -1,7 +1,5 @@
 """Sent files for backups, and the hashes of what a database and its bucket return for them."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import secrets

@@ -1,7 +1,5 @@
 """A server's files below a temporary folder. Only systemd is replaced."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

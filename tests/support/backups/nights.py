@@ -1,7 +1,5 @@
 """What remains of a night's backup once its database has expired: a batch of objects."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -1,7 +1,5 @@
 """Garage as an S3 server, and OpenSSH as an SFTP server, both on the loopback address."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

@@ -1,7 +1,5 @@
 """Headless Chromium, and page objects for the pages of a cluster."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Iterator

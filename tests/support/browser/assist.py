@@ -1,7 +1,5 @@
 """The desk's "Assist" control."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage

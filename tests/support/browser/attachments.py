@@ -1,7 +1,5 @@
 """Chooses, sends and finds attachments on a page."""
 
-from __future__ import annotations
-
 import struct
 import zlib
 from typing import Any

@@ -4,8 +4,6 @@ Much of a short test's CPU time goes into starting renderer processes and compil
 scripts again. A reused context keeps its HTTP cache, and an idle tab keeps its renderer running.
 """
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import urlsplit
 

@@ -1,7 +1,5 @@
 """Firefox and WebKitGTK, driven through WebDriver: Playwright needs its own builds of them."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from collections.abc import Iterator

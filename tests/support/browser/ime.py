@@ -1,7 +1,5 @@
 """An input method (IME), and a check that its Enter submits no form."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Page
 
 IME_KEY = 229  # the key code of every key that an input method handles

@@ -1,7 +1,5 @@
 """Marks translated texts, to find those that are not."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import Page, Route

@@ -1,7 +1,5 @@
 """Runs single page modules in a browser."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playwright.sync_api import Page

@@ -3,8 +3,6 @@
 Orca runs once per user, so the tests that use it cannot run in parallel, or beside your own Orca.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

@@ -1,7 +1,5 @@
 """Page objects of the customer's page and the desk."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Synchronous protocol clients that play the other side of a conversation, cheaper than a page."""
 
-from __future__ import annotations
-
 import uuid
 from contextlib import ExitStack
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """Phone screens, and their on-screen keyboard."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playwright.sync_api import FrameLocator, Page, ViewportSize, expect

@@ -4,8 +4,6 @@ Both are replaced here, so the browser never contacts its vendor's push service.
 is real, and receives its pushes through the developer protocol.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Makes Playwright's routes catch every request that starts after they were added."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

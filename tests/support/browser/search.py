@@ -1,7 +1,5 @@
 """The desk's palette, and a search in its list."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import Locator, Page, expect

@@ -1,7 +1,5 @@
 """A site that embeds the chat, with a separate origin, users and server."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Reads what a document's announcer gives to screen readers."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import Frame, Page

@@ -1,7 +1,5 @@
 """Agents with individual accounts, on nodes in accounts mode."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Records and alters the traffic between a page and its nodes."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterable, Sequence

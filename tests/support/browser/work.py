@@ -1,7 +1,5 @@
 """Measures how long a page blocks its main thread."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Page
 
 LONG_TASK_MS = 500  # several times a noticeable pause

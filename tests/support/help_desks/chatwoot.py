@@ -1,7 +1,5 @@
 """Chatwoot's application API, modelled on the views and finders in its source code."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.help_desks.desk import NOT_FOUND, Json, MockDesk

@@ -1,7 +1,5 @@
 """The base class of the help desk mocks. A mock serves in threads during a ``with`` block."""
 
-from __future__ import annotations
-
 import abc
 import itertools
 import threading

@@ -1,7 +1,5 @@
 """Intercom's REST API, modelled on its OpenAPI documents 2.14 and 2.16."""
 
-from __future__ import annotations
-
 import base64
 import html
 from typing import Any

@@ -1,7 +1,5 @@
 """Run a tiny language model on this machine until Ctrl-C. It is too weak for real use."""
 
-from __future__ import annotations
-
 import argparse
 import signal
 from contextlib import suppress

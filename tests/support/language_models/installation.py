@@ -3,8 +3,6 @@
 Ollama converts the weights, which needs no PyTorch, and llama.cpp reads the result.
 """
 
-from __future__ import annotations
-
 import hashlib
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """An OpenAI-compatible endpoint on this machine, with the quirks of real ones as options."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

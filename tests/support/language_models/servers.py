@@ -1,7 +1,5 @@
 """Ollama and llama.cpp with a tiny model: loopback only, one thread, greedy sampling."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import tempfile

@@ -1,7 +1,5 @@
 """Run Dovecot and Postfix on this machine until Ctrl-C, to try e-mail by hand."""
 
-from __future__ import annotations
-
 import argparse
 import signal
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """One mail account: what its owner and its provider can do."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 import email.utils

@@ -1,7 +1,5 @@
 """A server of many processes, which are killed and frozen together."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

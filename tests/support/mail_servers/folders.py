@@ -1,7 +1,5 @@
 """Folders beside an account's inbox."""
 
-from __future__ import annotations
-
 import copy
 import shutil
 

@@ -1,7 +1,5 @@
 """Sets up both servers in a temporary folder."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import shutil

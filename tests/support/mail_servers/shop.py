@@ -1,7 +1,5 @@
 """A shop with a mailbox, as its agent and its visitors use it through the REST API."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

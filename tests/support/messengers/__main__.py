@@ -1,7 +1,5 @@
 """Run the mocks of all messengers on this machine until Ctrl-C, and play their customers."""
 
-from __future__ import annotations
-
 import argparse
 import mimetypes
 import signal

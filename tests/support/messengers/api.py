@@ -1,7 +1,5 @@
 """A bridge on the API channel. It uses none of our code, and the standard's own verifier."""
 
-from __future__ import annotations
-
 import base64
 import json
 import threading

@@ -1,7 +1,5 @@
 """The mock of each kind of messenger. The contract suite runs with all of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

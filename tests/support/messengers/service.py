@@ -1,7 +1,5 @@
 """The base class of the messenger mocks. A mock serves in threads during a ``with`` block."""
 
-from __future__ import annotations
-
 import abc
 import email.parser
 import email.policy

@@ -1,7 +1,5 @@
 """A stand-in for Telegram's Bot API, with the errors of the official server."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import random

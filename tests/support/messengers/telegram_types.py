@@ -1,7 +1,5 @@
 """Validates Bot API calls with aiogram's types, which are generated from Telegram's reference."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from aiogram import enums, methods, types

@@ -1,7 +1,5 @@
 """A stand-in for WeChat Kefu. wechatpy encrypts its notices, and errors have status 200."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -1,7 +1,5 @@
 """A stand-in for Meta's WhatsApp Cloud API. Its webhooks overtake each other, as Meta's do."""
 
-from __future__ import annotations
-
 import hmac
 import json
 import re

@@ -1,7 +1,5 @@
 """npm's oidc-provider as a test fixture; scripts/test installs it."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """What every channel promises, checked on real nodes that are killed while they work."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections import Counter

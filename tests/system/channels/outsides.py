@@ -1,7 +1,5 @@
 """The customers' side of each channel, behind one interface."""
 
-from __future__ import annotations
-
 import functools
 import re
 import threading

@@ -1,7 +1,5 @@
 """One contract for all channels: each message is stored once, and each answer gets a true state."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

@@ -1,7 +1,5 @@
 """The operator's machine: a shell, the chat's domains, and a certificate authority."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -4,8 +4,6 @@ The argument names a scenario. The current folder has this source in new/, and t
 in old/.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

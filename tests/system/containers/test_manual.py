@@ -1,7 +1,5 @@
 """Builds the image, and follows the manual on Docker, or else on Podman with stand-in images."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

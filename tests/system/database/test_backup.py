@@ -1,7 +1,5 @@
 """Backup and restore of a cluster under write load."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable, Iterator

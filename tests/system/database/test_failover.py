@@ -1,7 +1,5 @@
 """A short run of the faults of a replicated database."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

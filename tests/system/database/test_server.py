@@ -1,7 +1,5 @@
 """A cluster on a database server that has temporary outages."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

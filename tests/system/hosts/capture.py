@@ -1,7 +1,5 @@
 """Reads the packets of a scenario's hosts, to check that their links are encrypted."""
 
-from __future__ import annotations
-
 import socket
 import struct
 import threading

@@ -1,7 +1,5 @@
 """Loses the first machine of docs/operators/several-machines.md, and replaces it by the page."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

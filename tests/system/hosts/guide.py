@@ -1,7 +1,5 @@
 """Follows docs/operators/several-machines.md, with the commands of the page."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import re

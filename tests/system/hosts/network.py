@@ -4,8 +4,6 @@
 with it. Each `Host` writes to a private layer over /etc, /opt and /var.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

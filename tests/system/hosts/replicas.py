@@ -3,8 +3,6 @@
 Arguments: the topology, the largest number of replicas, and the number of customers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -1,7 +1,5 @@
 """Clusters on several hosts. Each scenario leaves its hosts' logs in the test's folder."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

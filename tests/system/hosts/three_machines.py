@@ -1,7 +1,5 @@
 """Follows docs/operators/three-machines.md, and fails each machine while the chat is in use."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

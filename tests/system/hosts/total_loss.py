@@ -4,8 +4,6 @@ The optional argument is the size of the files in MB. With it, the database has 
 so the files must exceed 2 GiB: a smaller restore is one transaction, and is never half done.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import hashlib

@@ -1,7 +1,5 @@
 """Browsers that chat, and customers who send e-mail, while hosts fail."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import threading

@@ -1,7 +1,5 @@
 """Follows docs/operators/two-machines.md as printed, and makes its two usual mistakes."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """The guide's backups and restores, with an SFTP server on the cluster's machine."""
 
-from __future__ import annotations
-
 import re
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A customer and an agent who chat in real pages, through the ingress."""
 
-from __future__ import annotations
-
 import itertools
 from contextlib import contextmanager
 from pathlib import Path

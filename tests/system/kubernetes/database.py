@@ -1,7 +1,5 @@
 """Stops, starts and queries the cluster's MariaDB."""
 
-from __future__ import annotations
-
 import subprocess
 
 from tests.support.processes import PATIENCE_S

@@ -1,7 +1,5 @@
 """Runs the commands of docs/operators/kubernetes.md, with the test cluster's names."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 

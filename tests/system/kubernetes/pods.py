@@ -1,7 +1,5 @@
 """Inspects and breaks the pods of the current namespace."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 

@@ -3,8 +3,6 @@
 Lines that begin with ``measured`` have the figures of docs/operators/performance.md.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import sys

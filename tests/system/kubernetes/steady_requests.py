@@ -1,7 +1,5 @@
 """Requests through the ingress at a steady rate, none of which is retried."""
 
-from __future__ import annotations
-
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 With ``-s``, it prints how long messages waited. It asserts no time.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 

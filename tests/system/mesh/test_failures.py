@@ -3,8 +3,6 @@
 ``scripts/restarts kills`` measures the delays; the limits here are several times larger.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 ``scripts/restarts`` measures the delays; the limits here are several times larger.
 """
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

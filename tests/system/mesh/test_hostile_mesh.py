@@ -1,7 +1,5 @@
 """Invalid frames on the mesh are counted and dropped, and chat continues."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

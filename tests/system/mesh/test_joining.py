@@ -1,7 +1,5 @@
 """A starting node becomes ready soon after it is connected to its peers in both directions."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Mesh keys on real nodes and forwarders: rotation under load, and rejection of outsiders."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

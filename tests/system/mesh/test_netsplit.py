@@ -1,7 +1,5 @@
 """A network partition between nodes, with one session allowed per user."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from pathlib import Path

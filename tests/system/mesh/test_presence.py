@@ -1,7 +1,5 @@
 """Presence is cluster-wide, not per node."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -4,8 +4,6 @@ All tests share one cluster, and each starts by repairing it. ``scripts/promises
 delays; the limits here are many times larger.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """Two instances of one node, as when a machine was copied: the older one stops, nothing is lost."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from contextlib import ExitStack

@@ -3,8 +3,6 @@
 Exact timing is tested in simulated time; here nothing may happen early, or very late.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from pathlib import Path

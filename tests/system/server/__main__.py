@@ -1,7 +1,5 @@
 """An empty Debian server for trying the manual."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from pathlib import Path

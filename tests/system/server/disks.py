@@ -1,7 +1,5 @@
 """The machine's disks: a cached Debian, and supplies such as the current source."""
 
-from __future__ import annotations
-
 import configparser
 import fcntl
 import hashlib

@@ -1,7 +1,5 @@
 """What an operator and an admin do with the chat inside the machine."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from typing import Any

@@ -1,7 +1,5 @@
 """Starts the machine in QEMU, and runs scripts in it as root."""
 
-from __future__ import annotations
-
 import base64
 import functools
 import os

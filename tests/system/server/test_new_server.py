@@ -1,7 +1,5 @@
 """An empty server goes public in three commands. Each test leaves its chat running."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """A server that was installed by the guide of release 0.3 is upgraded while it is stopped."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support import releases

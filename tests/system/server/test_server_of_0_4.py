@@ -1,7 +1,5 @@
 """A server from the setup of release 0.4 is upgraded, rolled back, and switched to restic."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support import releases

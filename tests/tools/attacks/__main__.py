@@ -1,7 +1,5 @@
 """The command line of ``scripts/attacks``."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import multiprocessing

@@ -1,7 +1,5 @@
 """The most expensive requests that the limits allow anonymous clients, visitors and agents."""
 
-from __future__ import annotations
-
 import json
 import struct
 import zlib

@@ -1,7 +1,5 @@
 """A raw TCP connection to a node, from a separate source address."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

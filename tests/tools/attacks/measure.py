@@ -1,7 +1,5 @@
 """Measures the cost of an attack, and other clients' latency while it is repeated."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -3,8 +3,6 @@
 The file is the first argument. It records CPU time, which hardly depends on the machine's load.
 """
 
-from __future__ import annotations
-
 import asyncio
 import mmap
 import sys

@@ -1,7 +1,5 @@
 """The command line of ``scripts/bench``."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

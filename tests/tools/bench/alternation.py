@@ -1,7 +1,5 @@
 """Runs scenarios repeatedly, with the builds in turn."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

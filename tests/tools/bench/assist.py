@@ -4,8 +4,6 @@ Phases with and without asking agents alternate. The agents and both endpoints s
 that measures the latency, so their own work counts against the nodes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The work that nodes do after delivering a message, as read from their database."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

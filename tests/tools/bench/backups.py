@@ -3,8 +3,6 @@
 ``backups`` also compares nights with few and many files in a bucket.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import email.utils

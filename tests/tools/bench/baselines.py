@@ -3,8 +3,6 @@
 ``python -m tests.tools.bench.baselines echo`` (or ``pings``) runs one and prints where it listens.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

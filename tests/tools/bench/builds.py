@@ -1,7 +1,5 @@
 """The builds that a benchmark compares: this checkout, installed packages, and releases."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The scenario ``channels``: one node serves the desk and two API channels."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

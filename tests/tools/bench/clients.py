@@ -1,7 +1,5 @@
 """WebSocket clients that verify delivery, and are fast enough to load two nodes from one core."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import itertools

@@ -4,8 +4,6 @@ Every text begins with the customer's number and a counter, so that a receiver d
 duplicated and reordered messages by slicing bytes, without parsing JSON.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import secrets

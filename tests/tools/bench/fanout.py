@@ -1,7 +1,5 @@
 """Fan-out throughput: one customer on n1, many desk sessions on n2."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 

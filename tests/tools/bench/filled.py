@@ -1,7 +1,5 @@
 """Generates large databases, as after years of use."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import time

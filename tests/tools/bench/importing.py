@@ -1,7 +1,5 @@
 """The scenario ``import``: the command imports an archive beside a node that serves a chat."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -3,8 +3,6 @@
 Everything is bounded in time: a phase by its seconds, and a wait by a period without progress.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import math

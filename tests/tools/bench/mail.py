@@ -1,7 +1,5 @@
 """The scenario ``mail``: one node reads a real mailbox, and also serves a customer and the desk."""
 
-from __future__ import annotations
-
 import asyncio
 import email.utils
 import itertools

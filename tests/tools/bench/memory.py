@@ -4,8 +4,6 @@ The node uses SQLite and real mail servers. It restarts before each measurement,
 it has kept would hide a rise.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

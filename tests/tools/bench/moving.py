@@ -1,7 +1,5 @@
 """The scenario ``moving``: the chat's latency and a node's memory, while files move to a bucket."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile

@@ -3,8 +3,6 @@
 It parses only as much HTTP as nodes send, so that it leaves the cores to them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The scenario ``refill``: small moved files go off-site and back, with distant providers."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Throughput and latency from customers on n1 to one desk session on n2."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Mapping, Sequence

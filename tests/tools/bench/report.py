@@ -1,7 +1,5 @@
 """Summarises and prints benchmark runs: medians, and ratios between scenarios."""
 
-from __future__ import annotations
-
 import os
 import platform
 import statistics

@@ -1,7 +1,5 @@
 """Benchmark scenarios: each starts fresh servers, loads them and returns its figures."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import time

@@ -1,7 +1,5 @@
 """The processes under test, and their resource usage."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

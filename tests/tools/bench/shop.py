@@ -1,7 +1,5 @@
 """A typical shop's settings: teams with automatic assignment, alerts, and a webhook."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

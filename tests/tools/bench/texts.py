@@ -4,8 +4,6 @@ The most common English words are real. The others are made of the same letter p
 word consists of common pairs, as in a real language.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 import itertools

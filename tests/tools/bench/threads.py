@@ -4,8 +4,6 @@ The node runs in this process, on SQLite. The CPU time covers it and the client,
 SQLite's count of instructions shows a query that reads more rows, however busy the machine is.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import sqlite3

@@ -3,8 +3,6 @@
 The node runs in this process, so the CPU time covers the client, the node and the database.
 """
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import random

@@ -1,7 +1,5 @@
 """Prepares the process and the folder of a benchmark."""
 
-from __future__ import annotations
-
 import contextlib
 import resource
 import signal

@@ -1,7 +1,5 @@
 """The command line of ``scripts/faults``."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

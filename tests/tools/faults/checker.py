@@ -5,8 +5,6 @@ acknowledged, but a recipient never saw it. Its position points to the cause: th
 the beginning of a conversation, gap filling in the middle, the database recheck at the end.
 """
 
-from __future__ import annotations
-
 import collections
 import enum
 import itertools

@@ -3,8 +3,6 @@
 Each process reads its offset from a file. The machine's clock and the monotonic one never change.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """Faults that cut a node off from the database until other nodes serve its customers."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 

@@ -4,8 +4,6 @@ Each has a small disk, a tmpfs that can be filled up. That needs the right to mo
 disk is a plain folder, and cannot be filled.
 """
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import errno

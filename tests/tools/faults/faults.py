@@ -4,8 +4,6 @@ A fault breaks something, waits, and repairs it. It returns a description of its
 `Taken` if another fault has claimed that target.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterable

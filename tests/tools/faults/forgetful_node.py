@@ -1,7 +1,5 @@
 """Runs ``zmqchat`` with a short `FORGET_AFTER_S`, and prints a line for each forgotten feed."""
 
-from __future__ import annotations
-
 import os
 import sys
 from unittest import mock

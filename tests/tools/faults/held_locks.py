@@ -4,8 +4,6 @@ The node is frozen just before a statement reaches the server, so it gets the lo
 release it. Another node then receives one message for every conversation.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import itertools

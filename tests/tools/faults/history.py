@@ -5,8 +5,6 @@ Does no I/O; times are arguments, in seconds. Every message begins with a unique
 in order, and records duplicate and late messages for the checker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple, Self
 

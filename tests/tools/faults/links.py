@@ -9,8 +9,6 @@ The proxies run in a separate thread and event loop, so that they work while the
 for processes to start. All methods are thread-safe and blocking.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -3,8 +3,6 @@
 Each uses `zmqchat.client`, which must not lose, duplicate or reorder messages under any fault.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

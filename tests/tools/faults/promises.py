@@ -4,8 +4,6 @@ Two nodes and two forwarders; a customer writes on n1, and the desk is on n2. Ti
 acknowledgement until the desk has the message. Links can be cut and can drop single frames.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import re

@@ -1,7 +1,5 @@
 """The results of a run, as a table and as JSON."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Iterable
 from typing import Any

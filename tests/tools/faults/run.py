@@ -4,8 +4,6 @@ A fault begins ``every_s``, so several may be active at once. The seed decides w
 what they break and for how long; it does not decide the timing of the cluster.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -1,7 +1,5 @@
 """The building blocks of faults: claiming a target, cutting links, freezing a process."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -3,8 +3,6 @@
 The database delivers messages without the mesh, so only presence shows that the mesh is back.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Sequence

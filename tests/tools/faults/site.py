@@ -4,8 +4,6 @@ Each node has a separate configuration that routes it to the forwarders through 
 claims its target, so that no two faults share one. One node always stays healthy.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -5,8 +5,6 @@ retransmitted when the cable is back. A `Link` cannot simulate that, because the
 acknowledging its packets. `namespace_problem` checks that namespaces are available.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

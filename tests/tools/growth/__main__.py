@@ -1,7 +1,5 @@
 """Measures what a large database costs: ``python -m tests.tools.growth --help``."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import shutil

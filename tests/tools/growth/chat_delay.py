@@ -1,7 +1,5 @@
 """How long a customer's messages take to reach an agent, with and without yearly reports."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import time

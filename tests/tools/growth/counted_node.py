@@ -4,8 +4,6 @@ The clients share the node's event loop and send in the same iteration, so that 
 same size. Periodic tasks don't run by the clock, but are counted separately.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

@@ -1,7 +1,5 @@
 """Measures how quickly the desk responds, on a copy of a large store."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import shutil

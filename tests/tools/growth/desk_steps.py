@@ -1,7 +1,5 @@
 """An agent returns to the desk, opens a mail, answers it and gets the next one."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable
 

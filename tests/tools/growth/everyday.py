@@ -1,7 +1,5 @@
 """Does a shop's everyday work on a generated store, and counts what each operation costs."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

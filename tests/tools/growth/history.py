@@ -4,8 +4,6 @@ A larger store has the same present and more of the past. The rows are written i
 release 0.5 and then migrated, so a new migration needs no change here.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 import shutil

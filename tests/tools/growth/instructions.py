@@ -1,7 +1,5 @@
 """Counts a node's instructions per message with valgrind, in all threads but not in the kernel."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import subprocess

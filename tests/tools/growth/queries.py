@@ -1,7 +1,5 @@
 """Times the queries of the desk's list, from the request to the response with the first rows."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import sqlite3

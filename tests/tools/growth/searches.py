@@ -1,7 +1,5 @@
 """Times searches in a filled database, and checks their results against the generated texts."""
 
-from __future__ import annotations
-
 import statistics
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A TCP proxy between a browser and a node, which adds latency or passes responses in rounds."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """Generates each large database once, and keeps it for later runs."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Counts SQLite's work in this process. Unlike a time, the count is the same on a busy machine."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import sqlite3

@@ -1,7 +1,5 @@
 """The command line of ``scripts/performance``."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import subprocess

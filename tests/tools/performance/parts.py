@@ -1,7 +1,5 @@
 """The measurements. Each returns the figures of its runs, and raises if a result was wrong."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

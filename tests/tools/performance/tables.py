@@ -1,7 +1,5 @@
 """Formats the figures. In the manual, each table is the paragraph after its marker."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 

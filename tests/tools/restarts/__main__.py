@@ -1,7 +1,5 @@
 """The command line of ``scripts/restarts``."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import statistics

@@ -1,7 +1,5 @@
 """Nodes behind one address are restarted and killed, while customers chat and pages are loaded."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

@@ -5,8 +5,6 @@ Both ask a node for an address; where none answers, or the connection fails, the
 another node.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

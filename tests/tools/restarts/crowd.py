@@ -5,8 +5,6 @@ known nodes, with randomised backoff. It is minimal, since it shares the machine
 Each has a separate address in 127.0.0.0/8, so that the nodes can use their default limits.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import multiprocessing

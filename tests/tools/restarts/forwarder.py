@@ -4,8 +4,6 @@ While the only forwarder is down, the nodes are isolated, and users connect, lea
 When it returns, every desk must learn of each change.
 """
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import NamedTuple

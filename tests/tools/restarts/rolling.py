@@ -4,8 +4,6 @@ Half of the customers have pages of version 1, half those of the original. A des
 What a desk shows is checked at each change.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 In each round a node dies with two customers: one is gone, one connects elsewhere within the linger.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from signal import SIGCONT

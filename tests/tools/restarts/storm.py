@@ -3,8 +3,6 @@
 They either open their pages within seconds, or lose the node that they all use.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """One function for each animation. It returns the GIF, and has the name of the file."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Locator
 
 from tests.support.browser.pages import DeskPage

@@ -1,7 +1,5 @@
 """One function for each picture. It returns the page to capture, and has the name of the file."""
 
-from __future__ import annotations
-
 import base64
 import random
 import time

@@ -1,7 +1,5 @@
 """Records a page as an animated GIF, at its real speed."""
 
-from __future__ import annotations
-
 import base64
 import io
 import itertools

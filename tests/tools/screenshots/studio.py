@@ -1,7 +1,5 @@
 """Runs the shop of ``zmqchat demo``, and opens its pages."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import time

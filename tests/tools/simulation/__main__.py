@@ -1,7 +1,5 @@
 """The command line of ``scripts/simulate``."""
 
-from __future__ import annotations
-
 import gc
 import sys
 import time

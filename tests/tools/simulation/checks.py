@@ -6,8 +6,6 @@
 - A node never reports a user as offline who has a settled session on a peer that it sees alive.
 """
 
-from __future__ import annotations
-
 import functools
 
 from tests.tools.simulation.timeline import Host, Watcher

@@ -1,7 +1,5 @@
 """Latency, failure detection and traffic of a simulated cluster."""
 
-from __future__ import annotations
-
 import gc
 import math
 import random

@@ -7,8 +7,6 @@ pipe from every node to every other; with forwarders, one from each node to each
 back.
 """
 
-from __future__ import annotations
-
 import random
 from collections import deque
 from collections.abc import Iterable, Iterator

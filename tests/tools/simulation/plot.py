@@ -1,7 +1,5 @@
 """The table of ``scripts/simulate`` as a picture."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 Afterwards everything is repaired, and all views must converge.
 """
 
-from __future__ import annotations
-
 import functools
 import random
 from collections.abc import Callable

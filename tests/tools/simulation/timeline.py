@@ -4,8 +4,6 @@ Events are ordered by time, then by when they were scheduled; nothing depends on
 clock.
 """
 
-from __future__ import annotations
-
 import hashlib
 import heapq
 import itertools

@@ -1,7 +1,5 @@
 """Frame delivery and timers for the engines of simulated nodes."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Iterable, Sequence

@@ -3,8 +3,6 @@
 Every node runs `zmqchat.cluster.engine.Engine` as a real one does.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import random

@@ -1,7 +1,5 @@
 """Command line of ``scripts/suggestions``."""
 
-from __future__ import annotations
-
 import asyncio
 import tempfile
 from pathlib import Path

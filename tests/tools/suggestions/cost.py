@@ -1,7 +1,5 @@
 """Compares two nodes with suggestions to two without, on copies of one database."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

@@ -1,7 +1,5 @@
 """Uses suggestions over REST, on a node in open mode."""
 
-from __future__ import annotations
-
 import secrets
 
 from tests.support.accounts import ask, data_of

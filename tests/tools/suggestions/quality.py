@@ -5,8 +5,6 @@ answers. Each following line is ``language: question | question …``. A questio
 line is its fold, so translations at the same position are never examples for each other.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """POST requests with the XSRF header."""
 
-from __future__ import annotations
-
 from tornado.httpclient import HTTPResponse
 
 from tests.support.accounts import Person, ask

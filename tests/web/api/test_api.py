@@ -1,7 +1,5 @@
 """The REST calls of a node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """The facts from which the chat says how an answer will arrive."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.outbound.mailing import mail_settings

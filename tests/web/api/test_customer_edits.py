@@ -1,7 +1,5 @@
 """An agent's edits of a customer's name and address, and what the customer sends afterwards."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Customer profiles: which data nodes accept, and what agents see."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Any

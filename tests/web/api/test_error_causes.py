@@ -1,7 +1,5 @@
 """The codes by which pages recognise the cause of an error."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

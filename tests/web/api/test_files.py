@@ -1,7 +1,5 @@
 """Files by REST and as messages, on a real node."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path

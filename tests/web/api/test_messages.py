@@ -1,7 +1,5 @@
 """Sending messages by REST."""
 
-from __future__ import annotations
-
 import datetime
 import json
 import time

@@ -1,7 +1,5 @@
 """The setup status, and retention and the restore hold on a running node."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Sightings of the widget, and the origins of a site that was created in the browser."""
 
-from __future__ import annotations
-
 import asyncio
 
 from tests.settings.admin import admin_node

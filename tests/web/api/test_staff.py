@@ -1,7 +1,5 @@
 """Account management by admins over REST."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

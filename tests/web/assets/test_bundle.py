@@ -1,7 +1,5 @@
 """A bundled script behaves like the modules it is built from."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

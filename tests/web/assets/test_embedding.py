@@ -1,7 +1,5 @@
 """Checks the widget documentation and its examples."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """What sites load: the widget's script, and the page that it puts into a frame."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

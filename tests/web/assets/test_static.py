@@ -1,7 +1,5 @@
 """Static page files as they are served."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

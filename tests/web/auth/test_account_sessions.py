@@ -1,7 +1,5 @@
 """Signing in and out, and the sessions of accounts."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

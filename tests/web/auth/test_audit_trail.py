@@ -1,7 +1,5 @@
 """The audit log records anonymous and signed-in activity, and cannot be flooded."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Nonces of used tickets."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

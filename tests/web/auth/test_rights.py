@@ -1,7 +1,5 @@
 """Access control: every REST operation and event for every role, and cross-origin requests."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Sign-in names: case, Unicode normalisation and e-mail addresses."""
 
-from __future__ import annotations
-
 import unicodedata
 from pathlib import Path
 

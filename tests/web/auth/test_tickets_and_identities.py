@@ -1,7 +1,5 @@
 """WebSocket tickets and customer identities."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

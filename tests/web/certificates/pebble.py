@@ -1,7 +1,5 @@
 """Pebble, the test server of Let's Encrypt, with a DNS server that maps every name to loopback."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """The settings of acme, and the files that a node finds at its start."""
 
-from __future__ import annotations
-
 import json
 import os
 

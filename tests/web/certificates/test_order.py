@@ -1,7 +1,5 @@
 """Failures of the authority that Pebble cannot produce."""
 
-from __future__ import annotations
-
 import base64
 import http.server
 import ssl

@@ -1,7 +1,5 @@
 """Real nodes obtain their certificates from Pebble."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """When certificates are ordered."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.web.certificates.schedule import (

@@ -1,7 +1,5 @@
 """Requests from chosen addresses, without a connection."""
 
-from __future__ import annotations
-
 from tornado.httputil import HTTPHeaders, HTTPServerRequest, RequestStartLine
 
 PROXY = "127.0.0.1"

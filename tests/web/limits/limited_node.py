@@ -1,7 +1,5 @@
 """A node with chosen limits, and raw connections to it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

@@ -1,7 +1,5 @@
 """Backoff after failed sign-ins."""
 
-from __future__ import annotations
-
 import pytest
 
 from zmqchat.web.limits import failed_sign_ins

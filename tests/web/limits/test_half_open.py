@@ -1,7 +1,5 @@
 """Which half-open connection is closed when there are too many, and when new ones wait."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import hypothesis

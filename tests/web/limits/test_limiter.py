@@ -1,7 +1,5 @@
 """Rate limits on new visitors, requests, pages and sign-ins."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Limits on a running node: excess is refused with a reason, counted and cleaned up."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """Which page views may connect a closed widget. The tests supply the time."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

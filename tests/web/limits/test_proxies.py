@@ -1,7 +1,5 @@
 """Client addresses, and which proxy headers are trusted."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.limits.fake_requests import PROXY, request

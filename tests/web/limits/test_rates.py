@@ -1,7 +1,5 @@
 """Token buckets: rates, bursts and memory bounds."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

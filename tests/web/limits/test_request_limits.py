@@ -1,7 +1,5 @@
 """Timeouts and size limits of HTTP requests on a running node."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from pathlib import Path

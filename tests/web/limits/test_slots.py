@@ -1,7 +1,5 @@
 """Slot counters."""
 
-from __future__ import annotations
-
 from zmqchat.web.limits.slots import SlotCounter
 
 

@@ -1,7 +1,5 @@
 """The cluster status derived from node reports."""
 
-from __future__ import annotations
-
 import msgspec
 
 from tests.support.node_statuses import HEALTHY

@@ -1,7 +1,5 @@
 """The files in docs/monitoring use only existing metrics, and their alerts are actionable."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

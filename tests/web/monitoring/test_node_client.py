@@ -1,7 +1,5 @@
 """Querying nodes over HTTPS: trusted certificates, and the errors for untrusted ones."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import shutil

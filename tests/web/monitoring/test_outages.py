@@ -1,7 +1,5 @@
 """Logging of lost forwarders and a wrong clock."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

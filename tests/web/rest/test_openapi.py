@@ -1,7 +1,5 @@
 """REST declarations: the generated files are current, and match what the handlers do."""
 
-from __future__ import annotations
-
 import inspect
 import json
 import re

@@ -1,7 +1,5 @@
 """RFC 6455 frames: incremental parsing and protocol violations."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

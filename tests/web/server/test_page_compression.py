@@ -1,7 +1,5 @@
 """The choice of an encoding for page files."""
 
-from __future__ import annotations
-
 import gzip
 import time
 

@@ -1,7 +1,5 @@
 """Streams that push incoming data to a callback, over real sockets with and without TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

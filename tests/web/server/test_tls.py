@@ -1,7 +1,5 @@
 """A node that serves HTTPS directly, and its certificate."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime

@@ -1,7 +1,5 @@
 """Minimal pictures with metadata, built byte by byte."""
 
-from __future__ import annotations
-
 import struct
 
 # The start of a picture that any further bytes extend.

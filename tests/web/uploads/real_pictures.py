@@ -1,7 +1,5 @@
 """Pictures with metadata, as an image library writes them."""
 
-from __future__ import annotations
-
 import io
 import struct
 from typing import Any

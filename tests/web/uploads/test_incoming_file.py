@@ -1,7 +1,5 @@
 """Uploaded files: type detection, file names and metadata removal."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import itertools

@@ -1,7 +1,5 @@
 """PNG, WebP and AVIF filters preserve the image and remove personal metadata."""
 
-from __future__ import annotations
-
 import io
 import itertools
 import struct

@@ -4,8 +4,6 @@ One query counts the conversations in groups of equal team, assignee, channel, l
 A page gets the groups that it may see, and adds them up for any filter.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ Like edits, they are read from the database: every few seconds, and immediately 
 ``DatabaseChanged`` frame. A lost frame only causes a delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.chat.cases import Cases

@@ -5,8 +5,6 @@ database: every few seconds, and immediately after a ``DatabaseChanged`` frame. 
 causes a delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 import msgspec

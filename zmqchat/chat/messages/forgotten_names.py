@@ -3,8 +3,6 @@
 The database cannot supply such a name: after an erasure, it has only the hash.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ An *origin* is a node that sends frames. It numbers them 1, 2, 3 …, and report
 its heartbeats.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import math
 from collections.abc import Callable

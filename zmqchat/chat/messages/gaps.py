@@ -3,8 +3,6 @@
 A *gap* is a range of sequence numbers (seqs) whose messages have not arrived over the mesh.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from typing import NamedTuple

@@ -17,8 +17,6 @@ Some rechecks end with a *sweep*, which forgets idle conversations: their feeds,
 cases and rows were sent. Only a successful recheck proves that no older message is still owed.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import random

@@ -7,8 +7,6 @@
   therefore read from the store only when it is older than the reorder window.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from operator import itemgetter
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Each delivery step is one plain tuple in a ring buffer, regardless of the number
 The caller builds the tuple, since an extra function call would double the cost.
 """
 
-from __future__ import annotations
-
 import collections
 import enum
 from collections.abc import Callable, Sequence

@@ -7,8 +7,6 @@
 - Auditors never count as present, since they cannot answer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Mapping, Sequence, Set

@@ -1,7 +1,5 @@
 """Sends agents the online status of customers."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ That is so while the customer's site is open, and an agent who is present may se
 Before the first message, the conversation's team is predicted from the customer's page.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection
 from typing import NamedTuple

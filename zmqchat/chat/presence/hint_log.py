@@ -3,8 +3,6 @@
 All times are milliseconds by the database's clock, so that they compare between nodes.
 """
 
-from __future__ import annotations
-
 import collections
 import math
 from collections.abc import Iterable

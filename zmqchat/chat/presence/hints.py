@@ -5,8 +5,6 @@ A lost frame is not repeated. Desks then find a reply through `DeskLists.on_fram
 rest when they open the conversation or reconnect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import msgspec

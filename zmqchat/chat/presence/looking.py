@@ -1,7 +1,5 @@
 """Records which of this node's agents are looking at the desk, so that they are not alerted."""
 
-from __future__ import annotations
-
 from zmqchat.chat.sessions.hub import Session
 from zmqchat.chat.sessions.permissions import check_is_agent
 from zmqchat.protocol.client_events import Looking

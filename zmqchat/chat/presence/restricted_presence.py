@@ -7,8 +7,6 @@ listed.
 A conversation's *owner* is its team and assignee.
 """
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import itertools

@@ -4,8 +4,6 @@ Every open desk sends one every 4 s, and every node with a restricted agent must
 it. Repeats can share these checks, because receivers keep a status for 6 s.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 # A later repeat cannot wait for `event_filter.REPEAT_DELAY_S`: the status would be about to expire.

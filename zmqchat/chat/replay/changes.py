@@ -1,7 +1,5 @@
 """Reads what has changed since a time, once for all desks that reconnect together."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple
 

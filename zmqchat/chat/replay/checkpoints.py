@@ -5,8 +5,6 @@ checkpoint moves to a time only after every poll of the database has succeeded s
 whatever they found has reached the outboxes. A pong carries it through the same outbox.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hmac
 import math

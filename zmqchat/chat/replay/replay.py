@@ -11,8 +11,6 @@ The events pass the same access check as live ones. Desks that ask together shar
 node cannot vouch for the gap, the response says so, and the desk reloads.
 """
 
-from __future__ import annotations
-
 import collections
 import dataclasses
 import functools

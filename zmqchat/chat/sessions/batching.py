@@ -3,8 +3,6 @@
 Only the write is postponed. Events enter the outboxes as usual, so their order and limits hold.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 A feed starts at its conversation's head.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable

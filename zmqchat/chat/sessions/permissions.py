@@ -8,8 +8,6 @@ A conversation is named after its customer. Customers may read, mark as read and
 own conversation; agents may do so in any conversation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ frames, and also poll the database, since frames may be lost. Late or duplicate 
 no effect.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Corrects a cluster's status with what only a command can find out about the nodes' addresses."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

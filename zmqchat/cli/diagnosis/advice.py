@@ -4,8 +4,6 @@ A container has no systemd and often no nodes.yaml. Its platform starts the proc
 limits, and mounts their files.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Checks that a server's daily backups are being made."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

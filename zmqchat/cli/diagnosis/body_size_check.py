@@ -1,7 +1,5 @@
 """The check of `zmqchat doctor` that posts the largest letter and file through a public URL."""
 
-from __future__ import annotations
-
 import asyncio
 import enum
 import socket

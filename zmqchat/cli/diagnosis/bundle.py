@@ -1,7 +1,5 @@
 """`zmqchat bundle`: collects diagnostics for troubleshooting."""
 
-from __future__ import annotations
-
 import io
 import os
 import re

@@ -1,7 +1,5 @@
 """Links each finding of `zmqchat doctor` to the one that explains it; see `causes` for problems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 

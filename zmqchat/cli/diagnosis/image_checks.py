@@ -1,7 +1,5 @@
 """Reports what a container without a configuration lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.cli.diagnosis.checks import Finding, warning_finding

@@ -1,7 +1,5 @@
 """The checks of `zmqchat doctor` for stored e-mail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat import config

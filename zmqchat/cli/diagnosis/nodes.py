@@ -4,8 +4,6 @@ Each request carries a token that is signed with the cluster secret and valid fo
 who can read the configuration and the database can create such a token.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple

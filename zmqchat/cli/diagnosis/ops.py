@@ -1,7 +1,5 @@
 """`zmqchat status`, `conns`, `kick`, `drain` and `forget`: monitor and operate a cluster."""
 
-from __future__ import annotations
-
 import collections
 import datetime
 import time

@@ -1,7 +1,5 @@
 """The checks of `zmqchat doctor` for outside services: a probe, and the health record."""
 
-from __future__ import annotations
-
 import time
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """`zmqchat trace`: shows the delivery steps of a message."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The check of `zmqchat doctor` that opens a WebSocket through a public URL."""
 
-from __future__ import annotations
-
 import asyncio
 from http import HTTPStatus
 

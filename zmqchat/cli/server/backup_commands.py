@@ -1,7 +1,5 @@
 """`zmqchat server backup` with its subcommands, and `zmqchat server recover`."""
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """One daily backup into a folder: prune, copy, verify, and record the result."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import sqlite3

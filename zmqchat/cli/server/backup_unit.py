@@ -1,7 +1,5 @@
 """What the nightly backup needs besides its unit: access to its target, and being monitored."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 
@@ -15,7 +13,7 @@ from zmqchat.errors import StartError, ZmqchatError
 
 _HOME_FOLDERS = ("/home", "/root", "/run/user")  # what ProtectHome hides
 # PrivateTmp hides these from the unit.
-_TEMPORARY_FOLDERS = ("/tmp", "/var/tmp")  # noqa: S108 # nosec B108
+_TEMPORARY_FOLDERS = ("/tmp", "/var/tmp")  # noqa: S108
 
 
 def allow_folder(layout: ServerLayout, folder: Path | None) -> None:

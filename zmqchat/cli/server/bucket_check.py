@@ -1,7 +1,5 @@
 """Reports the moved files that the bucket has lost: every night, and before a restore."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Waits until the node of a setup has its certificate."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 

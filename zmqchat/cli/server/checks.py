@@ -1,7 +1,5 @@
 """Checks the machine, the domain and the ports before anything is changed."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -1,7 +1,5 @@
 """The operator's choices for a setup, and the nodes.yaml that results from them."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

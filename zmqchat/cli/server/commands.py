@@ -1,7 +1,5 @@
 """The commands of `zmqchat server`."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from pathlib import Path

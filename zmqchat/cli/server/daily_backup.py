@@ -1,7 +1,5 @@
 """One run of `zmqchat server backup`, which stores its copy in restic repositories."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

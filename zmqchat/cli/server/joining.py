@@ -1,7 +1,5 @@
 """Plans the service of a machine that has a copy of a cluster's configuration."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Iterator, Sequence

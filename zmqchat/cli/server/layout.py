@@ -1,7 +1,5 @@
 """Where an installation's files are. The units and `scripts/install` name the same paths."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """Adds this machine to those that the cluster reports when they are gone, or removes it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from zmqchat.cli.common import open_database

@@ -1,7 +1,5 @@
 """Gives root the configuration, which the service account owned up to release 0.4."""
 
-from __future__ import annotations
-
 import os
 import pwd
 from collections.abc import Iterator

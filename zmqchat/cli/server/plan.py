@@ -1,7 +1,5 @@
 """A plan is a list of changes, which the operator sees before any of them is made."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

@@ -1,12 +1,10 @@
 """Runs systemctl, other system programs, and the commands of an installed release."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pwd
 import shutil
-import subprocess  # fixed programs, without a shell  # nosec B404
+import subprocess
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -33,7 +31,7 @@ def run(
     variables.update(environment or {})
     variables["PATH"] = os.pathsep.join([*os.get_exec_path(), "/usr/sbin"])  # su omits it
     try:
-        result = subprocess.run(  # noqa: S603 # nosec B603
+        result = subprocess.run(  # noqa: S603
             command,
             env=variables,
             capture_output=True,

@@ -1,7 +1,5 @@
 """A refill has its own folder and lock, so backups go on beside it. They only must not prune."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

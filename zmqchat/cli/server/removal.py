@@ -1,7 +1,5 @@
 """Plans the removal of a server's services. Data, configuration and backups stay."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Plans the setup of a server. Parts that exist are left out, so a setup can be repeated."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import time

@@ -1,7 +1,5 @@
 """Switches a server to another release, and back if a service does not start."""
 
-from __future__ import annotations
-
 import functools
 import os
 import pwd

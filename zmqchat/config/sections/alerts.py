@@ -1,7 +1,5 @@
 """The ``alerts`` section of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,7 +1,5 @@
 """The ``auth`` and ``sessions`` sections of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

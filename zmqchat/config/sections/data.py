@@ -1,7 +1,5 @@
 """The ``files``, ``masking`` and ``retention`` sections of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any, NamedTuple
 

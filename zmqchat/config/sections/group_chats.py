@@ -1,7 +1,5 @@
 """The ``group_chats`` section of nodes.yaml, and the parser for a group chat's secret URL."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import re

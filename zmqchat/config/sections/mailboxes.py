@@ -1,7 +1,5 @@
 """The ``mailboxes`` section of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Iterator

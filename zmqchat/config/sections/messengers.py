@@ -3,8 +3,6 @@
 Each kind of messenger defines its own options and secrets, which `features.messengers` validates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated
 

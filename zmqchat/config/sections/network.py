@@ -1,7 +1,5 @@
 """The sections of nodes.yaml about nodes and their connections; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

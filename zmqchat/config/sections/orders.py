@@ -1,7 +1,5 @@
 """The ``orders`` section of nodes.yaml."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

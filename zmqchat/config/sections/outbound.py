@@ -1,7 +1,5 @@
 """The ``webhooks``, ``mail`` and ``outgoing_proxy`` sections of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Literal
 
@@ -25,7 +23,7 @@ from zmqchat.config.formats import (
 from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.webhooks import DEFAULT_WEBHOOK_KINDS
 
-PROXY_PASSWORD_VARIABLE = "ZMQCHAT_PROXY_PASSWORD"  # nosec B105 # noqa: S105 - the variable's name
+PROXY_PASSWORD_VARIABLE = "ZMQCHAT_PROXY_PASSWORD"  # noqa: S105 - the variable's name
 
 
 def _is_proxy_url(text: str) -> bool:

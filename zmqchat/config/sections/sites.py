@@ -1,7 +1,5 @@
 """The sites in nodes.yaml: where the widget runs, and how it looks; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

@@ -1,7 +1,5 @@
 """The ``sso`` section of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The ``support`` section of nodes.yaml: the desk, and its opening hours; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,7 +1,5 @@
 """The ``teams``, ``routing`` and ``read_log`` sections of nodes.yaml; see `schema`."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

@@ -1,7 +1,5 @@
 """The ``texts`` section of nodes.yaml, which overrides built-in texts."""
 
-from __future__ import annotations
-
 import difflib
 import functools
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Kills, freezes and recovers nodes for the page and the terminal, one action at a time."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -1,7 +1,5 @@
 """Freezes a child process at a moment when it does not lock the SQLite database."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Serves the failover page, its state and its buttons."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 The agent's script sends none: the desk would ask to confirm an answer that is being typed.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

@@ -1,7 +1,5 @@
 """REST requests of the shop's admin and programs."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Writes the stories for ``zmqchat import archive``; see docs/developers/archive-format.md."""
 
-from __future__ import annotations
-
 import collections
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """The shop's names and data files. All people in them are made up."""
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Fills a new cluster with the shop, through nodes.yaml, commands and the REST API."""
 
-from __future__ import annotations
-
 import base64
 import email.policy
 import secrets
@@ -38,7 +36,7 @@ class Shop:
         self._website = website
         self._smtp = smtp
         self._messenger_token = f"zc_{secrets.token_hex(24)}"
-        self._site_secret = ""  # nosec B105
+        self._site_secret = ""
 
     def routes(self) -> list[web.RouteDef]:
         return make_routes(self._chat) + own_chat_routes(self._chat, SITE, self.site_token)

@@ -1,7 +1,5 @@
 """Serves the example of the JavaScript client, with the sign-in that a real shop would have."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

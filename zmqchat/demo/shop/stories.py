@@ -1,7 +1,5 @@
 """The conversations that took place before the demo started."""
 
-from __future__ import annotations
-
 import dataclasses
 import random
 from collections.abc import Iterator, Sequence
@@ -45,7 +43,7 @@ def open_stories() -> Iterator[Story]:
 
 
 def closed_stories(now: datetime) -> Iterator[Story]:
-    chance = random.Random(1)  # nosec B311 # noqa: S311 - made-up content
+    chance = random.Random(1)  # noqa: S311 - made-up content
     parts = load("history")
     names = [f"{first} {last}" for first in parts["first_names"] for last in parts["last_names"]]
     chance.shuffle(names)

@@ -1,7 +1,5 @@
 """The shop's own server: its page, its orders, and the receiver of its messenger."""
 
-from __future__ import annotations
-
 from string import Template
 
 from aiohttp import web

@@ -1,7 +1,5 @@
 """REST API for the state of alerts: who is on duty, and who wrote outside the opening hours."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.features.alerts import job

@@ -3,8 +3,6 @@
 Customers who are no longer waiting, or whom the recipient may not see, are omitted.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple

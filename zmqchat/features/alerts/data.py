@@ -1,7 +1,5 @@
 """When the record of past alerts expires, and which of its times must not lie in the future."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

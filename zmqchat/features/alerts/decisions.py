@@ -5,8 +5,6 @@ been stored since (compare-and-swap). A node therefore cannot repeat an escalati
 throttle, even after losing its lease or when retrying a commit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence, Set
 from typing import NamedTuple
 

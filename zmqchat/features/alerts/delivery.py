@@ -1,7 +1,5 @@
 """A node's senders of alerts: one each for push, e-mail and group chats."""
 
-from __future__ import annotations
-
 from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.alerts.content import AlertContext

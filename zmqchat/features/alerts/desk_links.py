@@ -1,7 +1,5 @@
 """Links from alerts to the desk."""
 
-from __future__ import annotations
-
 from urllib.parse import quote
 
 DESK_PATH = "/desk"

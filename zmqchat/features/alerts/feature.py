@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.alerts import api, push_api
 from zmqchat.features.alerts.data import DATA
 from zmqchat.features.alerts.delivery import AlertDelivery

@@ -1,7 +1,5 @@
 """Request formats, signatures and error responses of group chat services such as Slack."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 from typing import Any, NamedTuple

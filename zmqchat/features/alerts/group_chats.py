@@ -3,8 +3,6 @@
 The keys of its texts have the old name, ``channel``, since ``texts`` in nodes.yaml refers to them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """Alerts about waiting customers: a timed job that stores the decisions of `rules`."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple

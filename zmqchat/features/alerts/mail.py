@@ -1,7 +1,5 @@
 """Alerts by e-mail, to an agent or to a team's address."""
 
-from __future__ import annotations
-
 import datetime
 import secrets
 import zoneinfo

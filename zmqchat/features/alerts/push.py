@@ -1,7 +1,5 @@
 """Sends alerts to agents' devices through their browsers' push services (RFC 8030)."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable
 from http import HTTPStatus

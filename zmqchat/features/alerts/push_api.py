@@ -1,7 +1,5 @@
 """REST API for the push subscriptions of a team member's devices."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

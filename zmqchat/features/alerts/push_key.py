@@ -4,8 +4,6 @@ A node that cannot decrypt the key may just have the wrong ``ZMQCHAT_SECRET``. I
 another key instead of replacing the one that all subscriptions depend on.
 """
 
-from __future__ import annotations
-
 import itertools
 import logging
 from collections.abc import Container

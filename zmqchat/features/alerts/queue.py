@@ -1,7 +1,5 @@
 """Alert deliveries in the event queue. They are ordered per target, not per conversation."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from zmqchat.store.db.dialects.base import Database

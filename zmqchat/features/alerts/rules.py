@@ -8,8 +8,6 @@ A decision must not cost cases times destinations. Cases are therefore sorted in
 audience each, and a destination reads only the cases that changed since its last notification.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 import itertools

@@ -4,8 +4,6 @@ Alerts are ordered per target, so a slow device does not delay the others. Nodes
 medium's lease only while a delivery is due, so an idle cluster writes nothing.
 """
 
-from __future__ import annotations
-
 import functools
 import logging
 import time

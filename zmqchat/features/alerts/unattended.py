@@ -1,7 +1,5 @@
 """Reads the cases that trigger alerts: a customer is waiting, and no agent has taken the case."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection
 from typing import Any, NamedTuple

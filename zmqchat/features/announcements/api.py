@@ -1,7 +1,5 @@
 """REST API for announcements."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.features.announcements.broadcast import Announcements

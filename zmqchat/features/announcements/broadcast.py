@@ -1,7 +1,5 @@
 """Sends announcements from admins and operators to all connected users."""
 
-from __future__ import annotations
-
 from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.features.announcements import queries

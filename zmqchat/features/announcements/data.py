@@ -1,7 +1,5 @@
 """When announcements expire."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import Select, fn

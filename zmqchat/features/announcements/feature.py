@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.announcements import api
 from zmqchat.features.announcements.broadcast import Announcements
 from zmqchat.features.announcements.data import DATA

@@ -1,7 +1,5 @@
 """Announcements to all connected users; nodes poll for new ones."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

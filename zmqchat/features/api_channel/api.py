@@ -1,7 +1,5 @@
 """The operations with which a bridge passes on what its customers do."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused

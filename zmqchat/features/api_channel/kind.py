@@ -1,7 +1,5 @@
 """The settings of an API channel, with which it declares its capabilities."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from zmqchat.features.messengers.interface.kinds import MessengerKind, SetupField

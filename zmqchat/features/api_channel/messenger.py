@@ -1,7 +1,5 @@
 """Posts answers to a bridge as signed webhooks."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import hashlib

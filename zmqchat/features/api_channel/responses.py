@@ -1,7 +1,5 @@
 """What a bridge's response to a webhook means."""
 
-from __future__ import annotations
-
 from http import HTTPStatus
 
 import msgspec

@@ -1,7 +1,5 @@
 """Validates a bridge's requests, and turns them into updates."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused

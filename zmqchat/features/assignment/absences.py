@@ -1,7 +1,5 @@
 """Determines when disconnected assignees lose their waiting chats."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 
 FALLBACK_GRACE_MS = 15_000

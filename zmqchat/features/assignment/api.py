@@ -1,7 +1,5 @@
 """REST API for the current workload of each agent."""
 
-from __future__ import annotations
-
 import collections
 from typing import Annotated, Literal
 

@@ -4,8 +4,6 @@ A short queue is read whole every time. A long one is read whole only at interva
 its length. In between, a step reads the live chats and a shortlist from the last complete read.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable, Iterator
 

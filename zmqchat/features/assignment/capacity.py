@@ -1,7 +1,5 @@
 """How busy an agent is, and whether automatic assignment may add a conversation."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.config import Routing

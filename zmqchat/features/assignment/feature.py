@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.assignment import api, grace
 from zmqchat.features.assignment.grace import GraceRecorder
 from zmqchat.features.assignment.job import Assigner

@@ -4,8 +4,6 @@
 has an open case.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

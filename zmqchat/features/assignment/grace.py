@@ -8,8 +8,6 @@ An agent whose last page was frozen has not left. That is stored too, until the 
 leaves on any node, and assignment treats the agent as away meanwhile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Set
 
 from zmqchat.chat.presence.availability import AgentAvailability

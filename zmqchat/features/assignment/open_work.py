@@ -1,7 +1,5 @@
 """Reads an agent's open conversations and scheduled answers, for a handover."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence, Set
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Reads the details of waiting cases and the load of agents, and stores assignments in bulk."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Collection, Sequence, Set
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Each team has its own queue of unassigned live chats. Every node reads the queue
 from the database, so lost frames do not affect the positions.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable
 

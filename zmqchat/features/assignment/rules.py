@@ -13,8 +13,6 @@ A case's ``version`` is the time of its last change.
   use exponential backoff, so that they do not flood the case's history.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set

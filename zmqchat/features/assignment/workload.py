@@ -1,7 +1,5 @@
 """Counts open and waiting cases by assignee."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 

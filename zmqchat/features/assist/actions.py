@@ -1,7 +1,5 @@
 """What the model does for an agent. Each action takes redacted text, and only returns text."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.features.assist import prompts, sources

@@ -1,7 +1,5 @@
 """REST API for translations, drafts and summaries. Closing a request cancels it."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 import msgspec

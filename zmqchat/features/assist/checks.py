@@ -1,7 +1,5 @@
 """Finds the numbers, e-mail addresses, links and placeholders that a model may have invented."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.protocol.formatted_text import MARK

@@ -1,7 +1,5 @@
 """Reads the only customer data that the model may see: a conversation and its duplicates."""
 
-from __future__ import annotations
-
 import heapq
 import re
 from typing import Any, NamedTuple

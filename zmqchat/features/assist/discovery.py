@@ -1,7 +1,5 @@
 """Discovers an endpoint's parameters and usable prompt size, with prompts that hold no data."""
 
-from __future__ import annotations
-
 import asyncio
 from http import HTTPStatus
 

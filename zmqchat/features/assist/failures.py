@@ -1,7 +1,5 @@
 """The reasons why the language model gives no result."""
 
-from __future__ import annotations
-
 import enum
 
 from zmqchat.errors import ErrorCode, Refused

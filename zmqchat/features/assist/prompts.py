@@ -1,7 +1,5 @@
 """The instructions for the model, and texts that fit into a budget of tokens."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

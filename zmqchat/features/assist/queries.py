@@ -1,7 +1,5 @@
 """Stores what all nodes share: the result of the test, and the day's number of actions."""
 
-from __future__ import annotations
-
 import hashlib
 
 import msgspec

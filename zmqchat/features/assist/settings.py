@@ -1,7 +1,5 @@
 """The settings card of the language model, and its entry in the health report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 

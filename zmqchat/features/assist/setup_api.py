@@ -1,7 +1,5 @@
 """REST handlers for the settings card of the language model."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.features.assist import queries

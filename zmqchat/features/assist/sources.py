@@ -1,7 +1,5 @@
 """Chooses the saved replies and articles for a draft."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

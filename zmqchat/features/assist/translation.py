@@ -1,7 +1,5 @@
 """Lets the model translate a text of any permitted length, and name a text's language."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

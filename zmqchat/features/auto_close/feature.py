@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.auto_close.job import AutoCloser
 from zmqchat.features.record import Feature
 

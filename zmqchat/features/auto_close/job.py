@@ -8,8 +8,6 @@ If a channel does not allow the reminder, or the customer has never asked anythi
 closed without one, after both delays.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from collections.abc import Callable

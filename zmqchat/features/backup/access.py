@@ -4,8 +4,6 @@ It only ever removes access. No erasure reaches a saved carry-over, so its rows 
 of names, except as `sealed_rows` describes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from zmqchat.features.backup.changes import RepeatedChanges, audit

@@ -10,8 +10,6 @@ A restore works on a copy of the backup. The copy is migrated to this version an
 and nothing is purged, until an admin confirms the restore; see `restore_hold`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import secrets

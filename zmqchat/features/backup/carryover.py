@@ -4,8 +4,6 @@ A restore in steps saves it in a table, since a repeat no longer finds the old r
 exists only during such a restore, and is in no backup. A later release may have to read it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 

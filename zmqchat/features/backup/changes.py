@@ -1,7 +1,5 @@
 """The list of the changes that a restore has repeated in its working copy."""
 
-from __future__ import annotations
-
 import dataclasses
 
 from zmqchat.store.db import audit_log

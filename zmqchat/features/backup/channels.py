@@ -1,7 +1,5 @@
 """Keeps a restore from bringing back erased messages, and from sending an answer twice."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterable, Iterator

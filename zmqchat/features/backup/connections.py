@@ -4,8 +4,6 @@ They have no switch: each is off while a part of its connection is missing. So t
 the parts that were removed later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

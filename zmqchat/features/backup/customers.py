@@ -1,7 +1,5 @@
 """Keeps customers' corrected addresses, their withdrawn consents, and undone links between them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

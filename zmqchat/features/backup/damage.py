@@ -1,7 +1,5 @@
 """Distinguishes a damaged database from one that is only busy or unreachable."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterator

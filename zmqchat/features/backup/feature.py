@@ -1,7 +1,5 @@
 """What this feature adds to a node. Commands make the backups; a node only watches them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The parts of the carry-over that a restore can do without, if they are damaged."""
 
-from __future__ import annotations
-
 import enum
 
 from zmqchat.features.backup.table_copy import RowReader
@@ -20,7 +18,7 @@ class CarryOverGap(enum.Enum):
     )
     FACTORS = "the second factors; those of the backup work again: reset the ones that were lost"
     MEMBERSHIPS = "the changes of teams; removed members and leads may be back: check the teams"
-    SECRETS = "the changes of stored secrets; replaced ones may be back: replace them again"  # nosec B105
+    SECRETS = "the changes of stored secrets; replaced ones may be back: replace them again"
     RECEIVERS = (
         "the webhooks, group chats, mailboxes, messengers, Assist and order lookups; deleted or"
         " switched-off ones may be on: check them"

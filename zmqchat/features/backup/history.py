@@ -4,8 +4,6 @@ Only then does a token that it lacks count as revoked. The audit log is the evid
 is the same in all copies of a database, and each restore renews the epoch.
 """
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Keeps an import after a restore from bringing back people who are not in the backup."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from zmqchat.features.backup.salvage import read_rows

@@ -1,7 +1,5 @@
 """Finds and repairs rows that contradict each other, in a backup that is otherwise intact."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
@@ -86,7 +84,7 @@ def repair(connection: sqlite3.Connection, kinds: Collection[str]) -> None:
             execute("DELETE FROM file WHERE id = ?", (file,))
     while ORPHANED_ROWS in kinds and (orphans := execute("PRAGMA foreign_key_check").fetchall()):
         for table, row, *_ in orphans:
-            execute(f'DELETE FROM "{table}" WHERE rowid = ?', (row,))  # nosec B608 # noqa: S608 - our own names
+            execute(f'DELETE FROM "{table}" WHERE rowid = ?', (row,))  # noqa: S608 - our own names
     if MISSING_MESSAGES in kinds:
         for conversation, _, count, first, last, last_seq in execute(_GAPS_SQL).fetchall():
             end = max(last, last_seq)  # no number may be assigned twice

@@ -1,7 +1,5 @@
 """Keeps a restore from reviving drafts that were sent, discarded or erased since the backup."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Keeps a restore from resuming a webhook, group chat or channel that was deleted or paused."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """Keeps the erasures and sign-outs of the replaced database effective after a restore."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """Reads a table of the replaced database, including the rows beyond a damaged page."""
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -8,8 +8,6 @@ the restore needs that name. `read_names` lists these, and they are saved only w
 half restored, when nobody can be erased.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Compares this machine's cluster secret with the one that a backup depends on."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

@@ -14,8 +14,6 @@ One commit sets the mark, and one removes it. A repeat empties the tables again,
 from the first machine, and may restore another backup.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import secrets

@@ -5,8 +5,6 @@ therefore changes all later pages, and defeats deduplication. Updating a copy of
 backup, the *base*, leaves unchanged rows in their pages.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 from collections.abc import Callable

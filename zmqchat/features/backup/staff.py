@@ -3,8 +3,6 @@
 Nobody becomes an admin or joins a team: people also restore to undo such changes.
 """
 
-from __future__ import annotations
-
 import collections
 import enum
 from collections.abc import Iterable, Iterator, Mapping

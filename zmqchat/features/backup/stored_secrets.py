@@ -1,7 +1,5 @@
 """Keeps a replaced secret from working again, such as a site's secret or a mailbox's password."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Keeps messages withdrawn or edited after a restore."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

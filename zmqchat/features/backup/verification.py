@@ -1,7 +1,5 @@
 """Checks a backup, or a plain database file, which has no checksums."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 See https://sqlite.org/fileformat.html#the_write_ahead_log.
 """
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """REST API for the note, and this feature's part of the core's routes for customer details."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

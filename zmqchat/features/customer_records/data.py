@@ -1,7 +1,5 @@
 """Export, erasure and expiry of customer records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

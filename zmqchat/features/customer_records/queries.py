@@ -4,8 +4,6 @@ An e-mail conversation's record belongs to its address, and any other to its acc
 address can change with each token, so a record under that address would be lost with it.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

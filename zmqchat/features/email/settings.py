@@ -1,7 +1,5 @@
 """The cards of the mailboxes, and their outside services."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config import Config, MailboxConfig

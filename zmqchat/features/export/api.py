@@ -1,7 +1,5 @@
 """REST API for exports: one conversation, or all data."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Literal
 from zoneinfo import ZoneInfo

@@ -1,7 +1,5 @@
 """The full export: a ZIP archive that is streamed while the database is read in short queries."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import re

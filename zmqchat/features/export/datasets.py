@@ -1,7 +1,5 @@
 """The core's datasets in the full export, and the queries that read a dataset."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Iterable
 from typing import Any
@@ -240,7 +238,7 @@ DATASETS = (
             **same_names("node", "action", "actor", "subject", "address", "detail"),
             "before": ("old_values", decode),
             "after": ("new_values", decode),
-            "token": "token",  # nosec B105
+            "token": "token",
         },
     ),
 )

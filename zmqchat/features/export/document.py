@@ -1,7 +1,5 @@
 """Renders a transcript for people to read, as plain text or as a self-contained HTML page."""
 
-from __future__ import annotations
-
 import collections
 import datetime
 import re

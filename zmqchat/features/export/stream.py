@@ -1,7 +1,5 @@
 """Produces a transcript in chunks, so that neither its length nor its files take memory."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import AsyncIterator
 

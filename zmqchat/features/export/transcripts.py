@@ -1,7 +1,5 @@
 """Reads a complete conversation page by page, to be saved as a file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the files that the mover has to work on, and reads their chunks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """What this feature adds to a node: nothing, unless ``files.store`` is set."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

@@ -1,7 +1,5 @@
 """Reports where the contents of files are, what is left to move, and what holds it up."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

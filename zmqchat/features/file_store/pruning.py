@@ -4,8 +4,6 @@ The names come from the database, never from a listing of the bucket, so an empt
 database deletes nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Moves one file. `zmqchat.store.objects.steps` has its states; it can stop at any ``await``."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 
 from zmqchat.errors import StartError

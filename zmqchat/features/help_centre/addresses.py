@@ -1,7 +1,5 @@
 """The paths of the help centre. Other websites link to them, so they must not change."""
 
-from __future__ import annotations
-
 from urllib.parse import quote, urlencode
 
 from zmqchat.features.replies.records import Reply

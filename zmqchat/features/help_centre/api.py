@@ -1,7 +1,5 @@
 """The public REST operations with which the chat lists, finds and shows articles."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,7 +1,5 @@
 """The contents of each site's help centre."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from zmqchat.config import Config, Site

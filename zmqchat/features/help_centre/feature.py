@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.features.help_centre import api

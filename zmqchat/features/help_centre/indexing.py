@@ -1,7 +1,5 @@
 """The sitemap and the language alternates, for search engines."""
 
-from __future__ import annotations
-
 import functools
 import html
 import itertools

@@ -1,7 +1,5 @@
 """Serves the pages under ``/help``, the sitemaps and ``/robots.txt``."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import gzip

@@ -1,7 +1,5 @@
 """Searches articles by words, and by meaning where the model runs."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

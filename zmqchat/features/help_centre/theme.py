@@ -1,7 +1,5 @@
 """Derives the colours from a site's colour, as ``pages/customer/appearance.js`` does."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 

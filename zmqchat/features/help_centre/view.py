@@ -1,7 +1,5 @@
 """Renders the templates in ``pages/ui/templates/help-centre``."""
 
-from __future__ import annotations
-
 import datetime
 import functools
 import zoneinfo

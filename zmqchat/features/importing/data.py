@@ -1,7 +1,5 @@
 """What an erasure leaves for later imports: hashes that keep the person from returning."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.features.importing.loading import keys

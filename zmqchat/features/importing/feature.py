@@ -1,7 +1,5 @@
 """What importing adds to a node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 

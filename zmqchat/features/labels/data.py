@@ -1,7 +1,5 @@
 """Labels in the full export."""
 
-from __future__ import annotations
-
 from zmqchat.store.declarations import Dataset, FeatureData, same_names
 from zmqchat.store.models import LabelTable, TopicLabelTable
 

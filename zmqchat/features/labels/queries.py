@@ -1,7 +1,5 @@
 """Manages the labels that all agents share, and applies them to a conversation's current topic."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The cards of the messenger accounts, and their outside services."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 

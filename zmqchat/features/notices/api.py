@@ -5,8 +5,6 @@ requests with one client id, and repeats each until a node has responded. Every 
 short transaction, so that chats pass between them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Decides who of the selected customers gets a notice, and how it reaches them."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple

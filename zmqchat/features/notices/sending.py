@@ -1,7 +1,5 @@
 """Stores one customer's message of a notice."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """REST API for a customer's orders."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """What order lookups add to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.orders import api
 from zmqchat.features.orders.shop import ShopClient
 from zmqchat.features.record import Feature

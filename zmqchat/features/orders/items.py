@@ -1,7 +1,5 @@
 """Parses the shop's response. Errors never quote it, since they go to the log and to health."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

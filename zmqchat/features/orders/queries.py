@@ -1,7 +1,5 @@
 """Reads the facts for `rules`."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config import Config

@@ -3,8 +3,6 @@
 Anyone can type another person's address, and an agent would pass on what the desk shows.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from typing import NamedTuple

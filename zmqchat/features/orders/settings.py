@@ -1,7 +1,5 @@
 """The settings card, and the shop as a monitored service."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config.cards import CardId

@@ -1,7 +1,5 @@
 """Sends signed lookups to the shop."""
 
-from __future__ import annotations
-
 import secrets
 import time
 from collections.abc import Sequence

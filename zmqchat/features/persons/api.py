@@ -1,7 +1,5 @@
 """REST API for linking the conversations of one person."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 import msgspec

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of links."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An agent's decisions: linking, unlinking, and declining an offer."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

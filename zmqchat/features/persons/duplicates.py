@@ -1,7 +1,5 @@
 """REST API for closing duplicates, and for case entries that point to another conversation."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import NotApplicable

@@ -6,8 +6,6 @@ An address with threads is one *member*, named after its oldest conversation. Re
 name while it has links. The functions here accept any conversation, and return members.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection
 from typing import Any

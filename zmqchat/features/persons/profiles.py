@@ -1,7 +1,5 @@
 """Reads the addresses of conversations, and finds conversations by address."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any, NamedTuple
 

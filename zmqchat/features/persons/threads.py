@@ -1,7 +1,5 @@
 """Lists a contact's threads, without reading all of them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of accounts, and of what belongs to an account."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from typing import Any

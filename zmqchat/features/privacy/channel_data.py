@@ -1,7 +1,5 @@
 """Export, erasure and expiry of the addresses and reply routes of channels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

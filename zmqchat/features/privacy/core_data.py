@@ -4,8 +4,6 @@ docs/operators/privacy.md lists the copies of texts and names, and
 tests/features/privacy/test_copies.py searches the whole database for them.
 """
 
-from __future__ import annotations
-
 from zmqchat.features.privacy import account_data, case_data, channel_data, log_data, message_data
 from zmqchat.store.models import DeliveryStateTable, MessageEditTable, MessageTable
 

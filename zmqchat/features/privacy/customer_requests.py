@@ -4,8 +4,6 @@ Both can take minutes. Each runs in a separate thread with its own database conn
 command, so it neither occupies the node's database threads nor has their query timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars

@@ -1,7 +1,5 @@
 """REST API for exporting and erasing one customer."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Literal
 

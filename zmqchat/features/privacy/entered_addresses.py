@@ -1,7 +1,5 @@
 """Finds all customers whose details have an e-mail address, also while the word index lags."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

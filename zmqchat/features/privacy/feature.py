@@ -1,7 +1,5 @@
 """What this feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.privacy import api, customers_api
 from zmqchat.features.privacy.customer_requests import CustomerRequests
 from zmqchat.features.privacy.read_log_expiry import read_log_expiry_job

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of the audit log and the read log."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 
@@ -45,7 +43,7 @@ def _audit_rows(database: Database, person: Person) -> Iterator[RowChange]:
         yield RowChange(
             table,
             table.id.in_(ids),
-            {"actor": person.pseudonym, "token": None, **cleared},  # nosec B105
+            {"actor": person.pseudonym, "token": None, **cleared},
         )
 
 
@@ -78,7 +76,7 @@ def _read_log_rows(database: Database, person: Person) -> Iterator[RowChange]:
     yield RowChange(
         table,
         table.agent == person.name,
-        {"agent": person.pseudonym, "detail": None, "token": None},  # nosec B105
+        {"agent": person.pseudonym, "detail": None, "token": None},
     )
     yield RowChange(
         table, table.conversation == person.name, {"conversation": person.pseudonym, "detail": None}

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of messages and their files."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterable, Iterator
 from typing import Any

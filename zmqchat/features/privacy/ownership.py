@@ -3,8 +3,6 @@
 Every route of export and erasure asks `find`, so that they all cover the same data.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from typing import NamedTuple

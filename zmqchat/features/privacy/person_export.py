@@ -1,7 +1,5 @@
 """Exports all conversations of a person, and what their address owns without a conversation."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator
 

@@ -9,8 +9,6 @@ An e-mail contact's conversations are erased one by one. The requested one is la
 repeated request finds the rest.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

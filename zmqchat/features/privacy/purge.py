@@ -4,8 +4,6 @@ Rows are deleted in small transactions. After each one, the purge pauses for as 
 that nodes can write.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Deletes old entries of the read log."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

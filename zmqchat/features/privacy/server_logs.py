@@ -1,7 +1,5 @@
 """The logs of a database, which keep copies of data that an erasure has deleted."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.db.dialects.base import Database

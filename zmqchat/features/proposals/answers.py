@@ -1,7 +1,5 @@
 """Finds the answers that agents often write. It needs no model."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain

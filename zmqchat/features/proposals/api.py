@@ -1,7 +1,5 @@
 """REST API for frequent answers, and for frequent questions without a reply."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

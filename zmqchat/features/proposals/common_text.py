@@ -1,7 +1,5 @@
 """Reduces similar answers to the words that most of their recipients were sent."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import groupby, pairwise

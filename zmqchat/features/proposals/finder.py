@@ -1,7 +1,5 @@
 """Computes the lists on demand. Nothing is cached, so no text outlives its message."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """Groups texts by the terms that they share."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Mapping, Sequence
 from itertools import chain

@@ -1,7 +1,5 @@
 """Collects the messages to compare, and finds the customers who may be one person."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Groups questions by their vectors. Import it only when the model is ready."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from zmqchat.features.suggestions.vectors.scoring import Scorer, Vectors

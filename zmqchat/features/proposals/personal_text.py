@@ -1,7 +1,5 @@
 """Recognises personal data by its form, for the cases in which comparing answers cannot."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.protocol.signs import fold_signs

@@ -1,7 +1,5 @@
 """Finds frequent questions for which no reply is suggested."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterator, Sequence

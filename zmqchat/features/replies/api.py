@@ -1,7 +1,5 @@
 """REST API for saved replies and articles."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,7 +1,5 @@
 """The text of a reply: formatted text, with headings and pictures on separate lines."""
 
-from __future__ import annotations
-
 import html
 import itertools
 import re

@@ -1,7 +1,5 @@
 """Reads the rows of a CSV file with replies, as spreadsheets save it."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import csv

@@ -1,7 +1,5 @@
 """Decides which rows of a spreadsheet are headings, and which reply each other row belongs to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.errors import ErrorCode, Refused

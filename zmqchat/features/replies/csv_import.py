@@ -1,7 +1,5 @@
 """Adds and updates replies from a CSV file: all of them, or none."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Collection, Iterator

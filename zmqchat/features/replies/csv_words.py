@@ -1,7 +1,5 @@
 """Translates the Chinese, Japanese and Arabic words of a spreadsheet's headings and languages."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.protocol.search_text import fold_letters

@@ -1,7 +1,5 @@
 """Saved replies in the full export."""
 
-from __future__ import annotations
-
 from zmqchat.features.replies import queries
 from zmqchat.features.replies.records import DETAILS
 from zmqchat.store.db.dialects.base import Database

@@ -1,7 +1,5 @@
 """REST API for importing replies from a CSV file."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from tornado.web import stream_request_body

@@ -1,7 +1,5 @@
 """Recognises a language as people write it in a spreadsheet."""
 
-from __future__ import annotations
-
 import functools
 import re
 

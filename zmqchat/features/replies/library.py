@@ -1,7 +1,5 @@
 """A node's cache of all replies and sections."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Replies, sections, and changes to them."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any, NamedTuple
 

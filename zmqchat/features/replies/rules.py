@@ -1,7 +1,5 @@
 """Validates a change to a reply, and computes its result."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """Changes the sections of the help centre."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies import rules
 from zmqchat.features.replies.queries import LibraryEdit, editing

@@ -1,7 +1,5 @@
 """Replies, sections and their pictures in the file of ``zmqchat settings export``."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

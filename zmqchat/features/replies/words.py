@@ -1,7 +1,5 @@
 """Searches replies by their words, in any script, tolerating word endings and one typo."""
 
-from __future__ import annotations
-
 import bisect
 import itertools
 import math

@@ -7,8 +7,6 @@ therefore first counts each token (n-gram) in a sample of messages. It then keep
 estimated duration of an index lookup. Finally, only the rarest tokens are looked up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Sequence
 from typing import Any
 
@@ -84,7 +82,7 @@ class Candidates:
         """Scan up to ``rows`` messages; return the lowest id reached, or None at the end."""
         table, param = SearchTextTable, self._database.param
         sql = (
-            f"SELECT message FROM search_text WHERE {self._condition}"  # nosec B608
+            f"SELECT message FROM search_text WHERE {self._condition}"
             f" AND message >= {param} AND message < {param} ORDER BY message DESC LIMIT {param}"
         )
         chunk_rows = max(1, SAMPLE_ROWS)
@@ -103,7 +101,7 @@ class Candidates:
     def _count_grams(self, lowest_id: int, before_id: int) -> list[int]:
         """Count the messages with each n-gram in a range of ids, including hidden messages."""
         sums, param = ", ".join([f"SUM({self._has_gram})"] * len(self._grams)), self._database.param
-        sql = f"SELECT {sums} FROM search_text WHERE message >= {param} AND message < {param}"  # nosec B608
+        sql = f"SELECT {sums} FROM search_text WHERE message >= {param} AND message < {param}"
         counts = self._database.execute_sql(sql, (*self._needles, lowest_id, before_id)).fetchone()
         return [int(count or 0) for count in counts]
 

@@ -3,8 +3,6 @@
 A page ends where the first source stops early, so it never has a gap.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Narrows a scope by a customer's address or name, or by a thread's subject."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Collection
 from typing import Any, NamedTuple

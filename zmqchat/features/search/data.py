@@ -1,7 +1,5 @@
 """The search indexes' positions, and their rows, which are erased with those that they index."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.features.search.notes import extract_words

@@ -5,8 +5,6 @@ it matches. It follows the rows' change times, whichever release has written the
 restore adds rows with old times, so a *backfill* then reads all rows again.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

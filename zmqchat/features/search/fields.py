@@ -1,7 +1,5 @@
 """Finds conversations by the whole value of a customer's field; see `field_index`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 

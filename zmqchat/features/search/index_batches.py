@@ -1,7 +1,5 @@
 """Reads the messages that the indexer stores in one transaction."""
 
-from __future__ import annotations
-
 import bisect
 import itertools
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Runs the search index's write transactions without delaying messages."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

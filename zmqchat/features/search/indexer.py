@@ -19,8 +19,6 @@ A node skips its step if another node has stored progress since its last one. So
 indexes, without a lease that an idle cluster would have to renew.
 """
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Iterator, Sequence
@@ -334,7 +332,7 @@ def _write_statements(database: Database, batch: IndexBatch) -> Iterator[tuple[s
     placeholders = f"[({database.param},{database.param})]"
     # Keep the id order: FTS5 writes a new segment whenever the row id decreases.
     if rows := [(message_id, tokenize(msg)) for message_id, _, msg in batch.texts]:
-        sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
+        sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # noqa: S608 - placeholders only
         yield expand_rows(sql, len(rows)), list(itertools.chain(*rows))
-    sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above
+    sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # noqa: S608 - as above
     yield expand_rows(sql, len(batch.seqs_after)), list(itertools.chain(*batch.seqs_after.items()))

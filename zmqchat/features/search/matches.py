@@ -1,7 +1,5 @@
 """Turns the rows that a search has found into the matches of its response."""
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Collection, Sequence
 

@@ -22,8 +22,6 @@ planned in both readings.
 `conversations` runs the plans, and merges their rows.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from collections.abc import Callable, Iterator

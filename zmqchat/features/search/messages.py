@@ -5,8 +5,6 @@ checked against the query. Messages that have not been indexed yet are scanned d
 all messages if the query has no token, such as ``3.5``.
 """
 
-from __future__ import annotations
-
 import heapq
 import re
 from collections.abc import Iterator

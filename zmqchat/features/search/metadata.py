@@ -3,8 +3,6 @@
 SQL only preselects subjects. They are then compared like messages.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -7,8 +7,6 @@ direction, ``müller`` also tries ``mueller``, and ``o'brien`` tries ``obrien``.
 It has 鈴木 一郎 as two words, so ``鈴木一郎`` also tries a space after each character.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """Finds messages by customer name plus search words, such as ``miller refund``."""
 
-from __future__ import annotations
-
 from zmqchat.features.search import customers
 from zmqchat.features.search.records import Hit
 from zmqchat.protocol.ngrams import split_runs

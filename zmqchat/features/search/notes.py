@@ -5,8 +5,6 @@ always checked, because they may not be indexed yet. A query without a word, suc
 checked against the newest `MAX_CANDIDATES` notes only.
 """
 
-from __future__ import annotations
-
 import itertools
 import unicodedata
 from typing import Any

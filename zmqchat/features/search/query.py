@@ -1,7 +1,5 @@
 """The query of the desk's list: words, an address or a domain, dates and filters."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any
 

@@ -4,8 +4,6 @@ Every source applies the scope in SQL, before any limit. Filtering afterwards wo
 and an empty page with a cursor would reveal hidden ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 

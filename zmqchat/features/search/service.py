@@ -1,7 +1,5 @@
 """A node's search: it runs one query at a time, and keeps the index up to date."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from zmqchat.chat.poll_position import PollPosition

@@ -1,7 +1,5 @@
 """Reads the matching messages, notes or conversations of a scope, in one common order."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import re

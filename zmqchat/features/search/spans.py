@@ -3,8 +3,6 @@
 The indexer works through them, and a search scans them directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

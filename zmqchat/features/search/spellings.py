@@ -3,8 +3,6 @@
 Subjects have no index, and folding all of them for each search would take too long.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import re

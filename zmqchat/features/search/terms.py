@@ -1,7 +1,5 @@
 """Cleans a typed or pasted query, and splits it into words, quoted phrases and phone numbers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from typing import NamedTuple

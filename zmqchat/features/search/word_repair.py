@@ -8,8 +8,6 @@ All rows are checked once, newest first, unless `WORDS_CHECKED` is stored. Earli
 store it, and it is deleted if an indexer may have passed over rows; see `data`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from typing import Any

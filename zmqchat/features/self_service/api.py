@@ -1,7 +1,5 @@
 """REST API with which a customer's chat offers articles, and reports that one has helped."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

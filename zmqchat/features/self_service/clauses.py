@@ -4,8 +4,6 @@ An extra clause only keeps a customer waiting, but a missed one closes an unansw
 unlike in `question_text`, quotes and postscripts count, and only known courtesies are left out.
 """
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.suggestions.question_text import FILLER, GREETING, HELLO, SIGN_OFF, keywords

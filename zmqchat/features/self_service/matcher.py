@@ -1,7 +1,5 @@
 """Matches customers' questions with articles, within rate limits."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from tornado.httputil import HTTPServerRequest

@@ -1,7 +1,5 @@
 """Reads what a waiting customer has asked, and records offered articles in the case's history."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from peewee import fn

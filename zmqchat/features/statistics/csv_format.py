@@ -1,7 +1,5 @@
 """Formats team statistics as CSV."""
 
-from __future__ import annotations
-
 import codecs
 import csv
 import io

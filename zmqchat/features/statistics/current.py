@@ -1,7 +1,5 @@
 """The figures of *Now*: waiting and overdue conversations, by channel and by assignee."""
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable
 

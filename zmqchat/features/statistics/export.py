@@ -1,7 +1,5 @@
 """Reads everything that *Over time* shows, as the rows of its export."""
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import math

@@ -3,8 +3,6 @@
 Figures are rounded as in pages/statistics/metrics.js.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from zmqchat.features.statistics.csv_format import CsvFormat, escape_for_spreadsheet

@@ -3,8 +3,6 @@
 All figures count these *facts*, and the lists show them, so the page, the API and the file agree.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import enum

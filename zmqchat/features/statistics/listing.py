@@ -1,7 +1,5 @@
 """Lists the conversations behind a figure of `overview`."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The figures of the statistics page: in total, by day, by hour of the week, and by group."""
 
-from __future__ import annotations
-
 import array
 import bisect
 import collections

@@ -1,7 +1,5 @@
 """Lists customers' ratings with their comments."""
 
-from __future__ import annotations
-
 import msgspec
 from peewee import JOIN, SQL, Case, fn
 

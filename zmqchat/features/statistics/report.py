@@ -1,7 +1,5 @@
 """The response of ``/api/numbers``: the figures of `overview`, under this route's own names."""
 
-from __future__ import annotations
-
 import msgspec
 from peewee import fn
 

@@ -1,7 +1,5 @@
 """REST API for suggested replies and their examples. For agents only."""
 
-from __future__ import annotations
-
 from itertools import takewhile
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Examples in exports and erasures. Retention deletes an example with its message."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 

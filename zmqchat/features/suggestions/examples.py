@@ -3,8 +3,6 @@
 Examples from junk are stored like others, and left out when they are used, so that they return.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ and finds those that were committed out of order. It starts in the past whenever
 after an import, and if its position is in the future. Ids from the future wait for their time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

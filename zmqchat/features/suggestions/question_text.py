@@ -1,7 +1,5 @@
 """Finds the part of a message that asks something. Mailboxes have already folded most quotes."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.store.cases.thanks import ends_with_question, is_question, is_thanks

@@ -1,7 +1,5 @@
 """Reads what a customer has asked."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from peewee import fn

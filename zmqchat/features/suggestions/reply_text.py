@@ -1,7 +1,5 @@
 """Compares the texts of replies with messages, by their words."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Sequence

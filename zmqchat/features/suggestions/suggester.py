@@ -1,7 +1,5 @@
 """Finds the replies that fit a question: with the model if it is ready, else by words."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

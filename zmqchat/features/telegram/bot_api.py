@@ -1,7 +1,5 @@
 """Calls to the Bot API, and the meaning of their errors. Each URL contains the token."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """Translates Telegram's updates. Only private chats count."""
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Callable

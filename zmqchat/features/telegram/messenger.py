@@ -1,7 +1,5 @@
 """A Telegram bot as a messenger."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Builds the calls for an answer. Styles are sent as entities, so no text needs escaping."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 

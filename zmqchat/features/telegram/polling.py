@@ -1,7 +1,5 @@
 """Long polling. An offset deletes the earlier updates, so it always comes from the database."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Reads a rich message: a tree of paragraphs, lists, tables and media."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.features.messengers.interface.loose_json import LooseJson

@@ -1,7 +1,5 @@
 """Calls WeCom's API with the access token that all nodes share."""
 
-from __future__ import annotations
-
 from http import HTTPStatus
 from typing import NamedTuple
 from urllib.parse import urlencode
@@ -18,7 +16,7 @@ from zmqchat.features.messengers.interface.loose_json import LooseJson
 from zmqchat.features.wechat.failures import STALE_ACCESS_TOKEN, code_error, gateway_error
 from zmqchat.outbound.http import HttpResponse, Payload
 
-_ACCESS_TOKEN = "access_token"  # nosec B105 # noqa: S105 - only its name
+_ACCESS_TOKEN = "access_token"  # noqa: S105 - only its name
 _DEFAULT_LIFETIME_S = 7200
 
 

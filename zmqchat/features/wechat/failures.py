@@ -1,7 +1,5 @@
 """What WeCom's error codes mean for an answer and for the account."""
 
-from __future__ import annotations
-
 from http import HTTPStatus
 
 from zmqchat.features.messengers.interface.errors import (

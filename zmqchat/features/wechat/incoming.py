@@ -1,7 +1,5 @@
 """Translates the items of ``kf/sync_msg`` into updates."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """One customer service account. A notice reaches any node, and one node fetches the messages."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from email.message import Message
 from urllib.parse import unquote

@@ -1,7 +1,5 @@
 """Verifies and decrypts WeCom's callbacks. A notice only says that messages can be fetched."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac
@@ -32,7 +30,7 @@ def verify(ciphertext: str, query: Mapping[str, str], token: str) -> None:
     signed = "".join(
         sorted((token, query.get("timestamp", ""), query.get("nonce", ""), ciphertext))
     )
-    expected = hashlib.sha1(signed.encode(errors="replace")).hexdigest()  # nosec B324 # noqa: S324
+    expected = hashlib.sha1(signed.encode(errors="replace")).hexdigest()  # noqa: S324
     given = query.get("msg_signature", "")
     if not given.isascii() or not hmac.compare_digest(given, expected):
         raise Refused(ErrorCode.FORBIDDEN, "msg_signature is missing or wrong")

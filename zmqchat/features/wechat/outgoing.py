@@ -1,7 +1,5 @@
 """Translates a part of an answer into a request, within WeChat's limits."""
 
-from __future__ import annotations
-
 from zmqchat.features.messengers.interface.parts import AnswerPart, PartFile
 from zmqchat.protocol.buttons import with_labels
 from zmqchat.protocol.channels import Capabilities

@@ -1,7 +1,5 @@
 """Translates the payload of a webhook into updates."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 

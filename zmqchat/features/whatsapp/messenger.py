@@ -1,7 +1,5 @@
 """One WhatsApp number: its webhook, and its calls to Meta's Graph API."""
 
-from __future__ import annotations
-
 import functools
 import hmac
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Translates a part of an answer into a request, within WhatsApp's limits."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 

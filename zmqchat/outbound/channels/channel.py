@@ -4,8 +4,6 @@ The core queues the answers, orders and retries them, and stores their delivery 
 only hands them over. It passes later reports, such as bounces, to `delivery_states.apply`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple, Protocol, runtime_checkable
 

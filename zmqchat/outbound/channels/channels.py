@@ -1,7 +1,5 @@
 """The channels of a node, and what agents can see and change of a conversation's channel."""
 
-from __future__ import annotations
-
 import dataclasses
 import logging
 from collections.abc import Callable, Sequence

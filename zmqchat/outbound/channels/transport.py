@@ -1,7 +1,5 @@
 """Hands queued answers to a channel, each at most once; see `channel_answers`."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

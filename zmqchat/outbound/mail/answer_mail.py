@@ -6,8 +6,6 @@ name of the desk. A chat mail therefore has the customer's own words only for a 
 A *reply* to an e-mail has the same answers, its mailbox's signature, and no link to the chat.
 """
 
-from __future__ import annotations
-
 import codecs
 import html
 import itertools

@@ -7,8 +7,6 @@ been accepted since it was queued. An answer does not wait for that if its recip
 permanently, since an agent sees the failure and can try again.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import enum

@@ -4,8 +4,6 @@ A request is limited to 4 MB, so a large e-mail becomes a draft that gets its fi
 Refusals are translated to SMTP replies, which the gateway interprets.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import email.policy

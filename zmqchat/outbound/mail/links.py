@@ -1,7 +1,5 @@
 """Makes the URLs in an e-mail clickable. Some mail programs do that only in plain text."""
 
-from __future__ import annotations
-
 import re
 
 _SKIPPED_OR_URL = re.compile(

@@ -4,8 +4,6 @@ A user consents once, but an access token is valid for only one resource: Outloo
 or Graph. The refresh token is valid for both.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

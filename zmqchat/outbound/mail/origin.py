@@ -1,7 +1,5 @@
 """Where an e-mail with answers is sent from."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from email.message import EmailMessage
 

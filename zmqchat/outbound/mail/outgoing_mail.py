@@ -3,8 +3,6 @@
 Python's `email` package would hold five copies of each file, so it writes only the rest.
 """
 
-from __future__ import annotations
-
 import base64
 import math
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Finds the lines of a signature that a text already has. The desk's `signature.js` must agree."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Submits e-mails to an SMTP server, each on its own connection, or else to `graph`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Adds DATA in pieces to aiosmtplib, whose own command needs four copies of an e-mail."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ They bypass the event queue: they belong to no conversation, the recipient is wa
 a sign-in link must not be stored.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """The outcome of submitting an e-mail, in the terms of SMTP."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The headers of all e-mails, and the layout of those to the team, as plain text and HTML."""
 
-from __future__ import annotations
-
 import datetime
 import html
 import re

@@ -1,7 +1,5 @@
 """The away status of agents."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.store.db.dialects.base import Database

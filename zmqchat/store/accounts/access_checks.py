@@ -3,8 +3,6 @@
 The ``sign_in`` parameter is the id of a login session, as found in its cookies and tokens.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -25,7 +23,7 @@ _COLUMNS = ", ".join(field.column_name for field in ACCOUNT_ROW)
 _PADDING = ", NULL" * (len(ACCOUNT_ROW) - 2)
 _ACCOUNT, _ERASURE, _SIGN_OUT = range(3)
 _STATUS_SQL = (
-    f"SELECT {_ACCOUNT}, {_COLUMNS} FROM user WHERE name IN ({{params}})"  # nosec B608 # noqa: S608
+    f"SELECT {_ACCOUNT}, {_COLUMNS} FROM user WHERE name IN ({{params}})"  # noqa: S608
     # The second condition keeps MariaDB from scanning a covering index.
     f" UNION ALL SELECT {_ERASURE}, name_hash, erased_at{_PADDING} FROM erasure"
     " WHERE name_hash IN ({hash_params}) AND erased_at > 0"

@@ -5,8 +5,6 @@ are stored in the same transaction as their audit entry; the ``by`` parameter na
 None for a CLI command. Passwords are passed in as plain text; only their hashes are stored.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import secrets

@@ -1,7 +1,5 @@
 """Creates tokens with scopes; lists and revokes them together with those of bots and reports."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Annotated
 

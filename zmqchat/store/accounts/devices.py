@@ -4,8 +4,6 @@ A *sign-in* is a login session in one browser, and ``sign_in`` is its id. Every 
 sign-in is still valid, and `clean_up` deletes the other devices periodically.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Iterator
 from typing import Any, NamedTuple

@@ -5,8 +5,6 @@ accepted only once across the cluster. Used challenges are recorded in the table
 sign-ins.
 """
 
-from __future__ import annotations
-
 import enum
 import hashlib
 import secrets

@@ -1,7 +1,5 @@
 """Whether any admin has ever signed in."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database

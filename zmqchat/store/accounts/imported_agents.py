@@ -1,7 +1,5 @@
 """Agents who came with an import. Their accounts are created disabled, until they are invited."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts

@@ -5,8 +5,6 @@ account holds an `EndedAccess`, against which every request and socket is checke
 own identities carry none, so they stay valid, until a visitor chooses *Forget*.
 """
 
-from __future__ import annotations
-
 import secrets
 
 from zmqchat.protocol.client_events import Role

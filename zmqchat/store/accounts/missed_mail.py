@@ -4,8 +4,6 @@ A mail is set aside for `KEPT_MS`, and counts as new from the start of that peri
 the period again, which also leaves the agents time to read a mail that was about to expire.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

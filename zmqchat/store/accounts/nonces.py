@@ -1,7 +1,5 @@
 """Stores the hashes of single-use values until they expire, so that no node accepts one twice."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ By design, an argon2id hash takes 19 MiB and tens of milliseconds, so don't comp
 loop.
 """
 
-from __future__ import annotations
-
 import functools
 import unicodedata
 

@@ -1,7 +1,5 @@
 """Logos, profile pictures and pictures in replies: public, immutable, with a random key."""
 
-from __future__ import annotations
-
 import re
 import secrets
 from collections.abc import Iterable

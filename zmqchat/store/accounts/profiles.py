@@ -1,7 +1,5 @@
 """Team members' profiles: display name, e-mail address, picture, and password changes."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.names import DESK, name_problem
 from zmqchat.store.accounts import accounts, pictures

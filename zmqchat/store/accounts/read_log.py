@@ -1,7 +1,5 @@
 """The *read log*: an access log of the conversations that agents open, search and export."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ They have no account, so no release lists them as colleagues or bots. Only a tok
 are stored; the token is valid while its ``jti`` is that id.
 """
 
-from __future__ import annotations
-
 import hashlib
 import secrets
 

@@ -4,8 +4,6 @@ A site token that is newer than the erasure gives her a *returning* identity. It
 conversation, and nothing is stored until she writes with it. Earlier identities stay refused.
 """
 
-from __future__ import annotations
-
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import find_erasure_time, to_returned

@@ -1,7 +1,5 @@
 """Maps roles to the columns of the user table."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """The rows of tokens with scopes. `api_tokens` creates and revokes tokens."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Collection, Iterator
 from typing import Any

@@ -4,8 +4,6 @@ A *sign-in* is a browser's login session. The affected sign-ins were created bef
 was enabled, or through a one-time link. All other sign-ins are renewed indefinitely.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from zmqchat.config import Config

@@ -4,8 +4,6 @@ An account either has a password or is linked to the provider, never both: a pas
 work after the user has been removed at the provider.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.config import Config

@@ -9,8 +9,6 @@ A session that the provider has neither confirmed nor refused *lapses*: its sign
 the session remains, and its user still gets alerts by push and e-mail.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any, NamedTuple

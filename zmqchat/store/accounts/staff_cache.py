@@ -1,7 +1,5 @@
 """Spares every node from reading hundreds of unchanged accounts with each poll of the settings."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.protocol.client_events import Role

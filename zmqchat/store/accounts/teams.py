@@ -1,7 +1,5 @@
 """Team membership, and the account data that determines who may see a conversation."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import peewee

@@ -1,7 +1,5 @@
 """Unassigns the open cases of agents who can no longer answer."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

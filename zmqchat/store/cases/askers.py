@@ -1,7 +1,5 @@
 """Distinguishes people who asked for help from people whom the team wrote to."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

@@ -1,7 +1,5 @@
 """Reads and writes case entries, together with the version of their case."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any

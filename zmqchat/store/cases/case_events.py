@@ -3,8 +3,6 @@
 An event carries the facts that only its own rule needs. Times are milliseconds since 1970.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Reads a case for `case_rules`, and the facts from its history that events and timers need."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace

@@ -75,8 +75,6 @@ To add an event, declare it in `case_events`, and add its rule to the table abov
 ``RULES`` of the module for its subject.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The input and the output of `case_rules.decide`. Times are milliseconds since 1970."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

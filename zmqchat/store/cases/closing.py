@@ -3,8 +3,6 @@
 See docs/owners/closing.md.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Closes a conversation as the duplicate of another one, its *target*, and undoes that."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from peewee import fn
 

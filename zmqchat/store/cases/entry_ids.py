@@ -6,8 +6,6 @@ an id is therefore the current time followed by three random digits. Ids still i
 conversation, and fit in a JavaScript number.
 """
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 from typing import Any

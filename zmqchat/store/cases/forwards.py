@@ -1,7 +1,5 @@
 """Hands a forward's conversation over with its source, whose agents must read the reply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, CaseAction, ClosingReason, ReferenceReason

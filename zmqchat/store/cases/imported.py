@@ -5,8 +5,6 @@ like any other, but causes no alert, reminder, automatic assignment or automatic
 may have ended elsewhere.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import Case, fn

@@ -4,8 +4,6 @@ Nothing is stored, so unblocking or reopening brings everything back. All condit
 that include `ConversationTable`.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

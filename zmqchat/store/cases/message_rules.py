@@ -1,7 +1,5 @@
 """The rules for messages, help articles and scheduled answers; see `case_rules`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

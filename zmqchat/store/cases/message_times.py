@@ -6,8 +6,6 @@ came nor what came first. Queries therefore also ask an entry's seq, and the rul
 time with `wait_rules.unless_ahead`. In doubt, the customer waits.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

@@ -5,8 +5,6 @@ spared: its wait may have ended elsewhere. Each condition matches only if a mess
 ``cutoff_ms`` is spared, so a new question does not extend the life of older data.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

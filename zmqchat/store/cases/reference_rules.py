@@ -1,7 +1,5 @@
 """The rules for a matter that moves from one conversation to another; see `case_rules`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

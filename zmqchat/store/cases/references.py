@@ -4,8 +4,6 @@ An entry is sent to every agent who sees its conversation, so it has only a reas
 separate row, which is read per viewer, and which the database deletes with either side.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from zmqchat.protocol.cases import SEPARATE_REPLY_REASONS, ClosingReason, ReferenceReason

@@ -4,8 +4,6 @@ An action's entry stores the id of its request. A case's version is at least the
 entry, so an entry with a later time is one that the agent has not seen.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.errors import NotApplicable, ZmqchatError

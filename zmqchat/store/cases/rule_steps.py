@@ -1,7 +1,5 @@
 """The limits and steps that several rules of a case share; no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """Pointers between a conversation and a reply to it that came from another address."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.store.cases import cases, references, topics
 from zmqchat.store.cases.case_entries import lock_case

@@ -10,8 +10,6 @@ A new message only updates ``waiting_since``. `list_due` finds the cases for whi
 `wait_rules.settle` has work to do, and those whose time has come.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

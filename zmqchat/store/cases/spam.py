@@ -1,7 +1,5 @@
 """Marks a chat as spam, which closes it and blocks its customer, and undoes that."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ A missed question is far worse than an extra "Thanks!" in the queue, so the whol
 consist of known phrases: any other word, digit, emoji or question mark makes it a real message.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 import tomllib

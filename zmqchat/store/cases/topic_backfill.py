@@ -1,7 +1,5 @@
 """Stores the topics of the cases that were closed before there were topics."""
 
-from __future__ import annotations
-
 from peewee import chunked, fn
 
 from zmqchat.protocol.cases import CLOSING_ACTIONS

@@ -5,8 +5,6 @@ each closing and reopening. After a closing, the customer's next message starts 
 it only says thanks. If an agent reopens the case first, the same topic continues.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 The queue and the statistics both use `WaitClock`, so they agree on every deadline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from zmqchat.config.targets import DeadlineRules

@@ -4,8 +4,6 @@ Marks have their own table, so the writer ends a wait without knowing about them
 none.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Iterable
 from typing import Any

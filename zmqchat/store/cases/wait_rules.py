@@ -11,8 +11,6 @@ Organising work can queue an answered customer at the place of the last question
 stays, and a `WaitMark` says from when the new wait counts.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import Final

@@ -3,8 +3,6 @@
 They are separate contacts: one person can tag her address, but a marketplace has a tag per buyer.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 

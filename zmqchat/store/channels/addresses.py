@@ -3,8 +3,6 @@
 A customer's name is random. It reveals no address, and an erased person can write again.
 """
 
-from __future__ import annotations
-
 import secrets
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Whether a channel lets the shop answer a customer: reply windows, quotas and blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ A channel stores them in the transaction of the message that causes them. That t
 records a key for the closed period, so neither a crash nor another node can repeat an away reply.
 """
 
-from __future__ import annotations
-
 import datetime
 import zoneinfo
 from collections.abc import Callable

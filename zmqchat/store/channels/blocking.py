@@ -1,7 +1,5 @@
 """Blocks and unblocks an e-mail contact with all its threads."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -9,8 +9,6 @@ it follows the contact and never changes it. The exception is a block, if the ad
 ``+tag`` to that sender's.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ A redirected copy that stays its sender's is neither quoted by default, nor in t
 data download. Other people's mail that the contact has received is only counted there.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -3,8 +3,6 @@
 Each function runs in the transaction that has stored a message of the new conversation.
 """
 
-from __future__ import annotations
-
 from zmqchat.protocol.cases import AssignmentReason, ClosingReason
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts

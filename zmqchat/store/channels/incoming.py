@@ -1,7 +1,5 @@
 """Turns what a customer wrote on a channel into drafts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

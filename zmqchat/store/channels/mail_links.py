@@ -4,8 +4,6 @@ Identities from those links stay valid, since they are most likely the customer'
 use `customer_profile.revoke_links`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 
 from msgspec.structs import replace

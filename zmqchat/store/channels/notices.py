@@ -1,7 +1,5 @@
 """Detects a message that no customer could read, because its receiver is mistyped."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from zmqchat.protocol.client_events import Role

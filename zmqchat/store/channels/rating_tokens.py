@@ -3,8 +3,6 @@
 Every reader of a forwarded e-mail can decode them, so they name no customer and no conversation.
 """
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import UNRATED_REASONS
 from zmqchat.protocol.client_events import Message

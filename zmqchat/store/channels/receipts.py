@@ -4,8 +4,6 @@ Store a key, its messages and the read position in one transaction. The unique k
 duplicates, also if two nodes read the same channel.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

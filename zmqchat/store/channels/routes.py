@@ -7,8 +7,6 @@ An answer that is scheduled, has a quote or names a route is *pinned*: it has a 
 A messenger's customer has no rows: every answer goes to their current address.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Collection
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Splits a long text at the places where a reader expects a break."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Finds the approved template that an agent has sent after a reply window closed."""
 
-from __future__ import annotations
-
 from peewee import fn
 
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState

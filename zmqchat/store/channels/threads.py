@@ -1,7 +1,5 @@
 """The threads of a conversation: which one an answer goes to, and which are unanswered."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The append-only audit log of account and settings changes made by nodes and CLI commands."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Callable

@@ -7,8 +7,6 @@ Machines that each make backups share these records. A machine's failure also ge
 own, since the success of the next machine would hide it.
 """
 
-from __future__ import annotations
-
 from zmqchat.store.db import health
 from zmqchat.store.db.health import ServiceId, ServiceKind, Stage
 from zmqchat.store.db.health_causes import Cause, CauseCode

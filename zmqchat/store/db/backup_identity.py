@@ -4,8 +4,6 @@ The epoch cannot do that, since restores and failovers renew it. The id here sta
 database and all its copies. A file outside the database holds the id that is being backed up.
 """
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 from typing import NamedTuple

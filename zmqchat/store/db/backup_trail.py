@@ -5,8 +5,6 @@ other marks under the same numbers. A new epoch begins a new trail, since a rest
 may take the database back.
 """
 
-from __future__ import annotations
-
 import re
 import secrets
 from typing import NamedTuple

@@ -5,8 +5,6 @@ outside transactions, and changed in small ones. Each is followed by a pause as 
 Replicated servers also limit the size of a transaction, and count the rows that it deletes.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """A node's estimate of the database's clock. Only this module detects that it was set back."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

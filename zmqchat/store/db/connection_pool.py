@@ -5,8 +5,6 @@ in use, so a call waits briefly for a free one before it opens another. If the s
 as at an account's connection limit, the call waits for one of the open connections.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 import threading

@@ -4,8 +4,6 @@ A new database and a restore get a random epoch. A database that went back in ti
 *origin*, and gets the epoch ``ORIGIN-TIME``, with the time of the discovery.
 """
 
-from __future__ import annotations
-
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database

@@ -7,8 +7,6 @@ A site user may return after an erasure; see `zmqchat.store.accounts.returns`. H
 its time, but gets a *returned* hash, which blocks no write. A second erasure adds another row.
 """
 
-from __future__ import annotations
-
 import hmac
 import secrets
 from collections.abc import Iterable

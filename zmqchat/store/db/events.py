@@ -4,8 +4,6 @@ An event is queued if and only if its change is committed. Each event has one ro
 until it is delivered (see `event_queue`). If there are no receivers, no SQL is run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple, Protocol
 

@@ -5,8 +5,6 @@ nothing, proves only the connection: a webhook that answers every event with 500
 Likewise, an accepted request does not prove its outcome: WhatsApp can refuse the message later.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import enum

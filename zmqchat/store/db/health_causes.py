@@ -1,7 +1,5 @@
 """Why a service failed: a text for people, and for some causes a code to branch on."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 

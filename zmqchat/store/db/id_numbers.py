@@ -6,8 +6,6 @@ number in the ids. Spare numbers are given out in turn from the highest down, wh
 numbered from the lowest up, also by earlier releases.
 """
 
-from __future__ import annotations
-
 from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store.db import key_values, nodes
 from zmqchat.store.db.dialects.base import Database

@@ -16,8 +16,6 @@ Imported messages have node number 0. Those from before 2020 share the ids of it
 which no node has used.
 """
 
-from __future__ import annotations
-
 from zmqchat.protocol.mesh_frames import MAX_NODE
 
 EPOCH_MS = 1_577_836_800_000  # 2020-01-01 UTC, in milliseconds since 1970

@@ -1,7 +1,5 @@
 """The state of a node's link to its database server."""
 
-from __future__ import annotations
-
 import math
 import time
 

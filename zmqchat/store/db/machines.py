@@ -4,8 +4,6 @@ They are stored apart from the nodes' rows. The node of a dead machine is unregi
 other, so that no feature gate or job waits for it, and another node may take over its row.
 """
 
-from __future__ import annotations
-
 import hashlib
 
 from zmqchat.store.db import key_values, nodes

@@ -3,8 +3,6 @@
 Nothing is remembered, so a member that is removed from the configuration is no longer missed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """Limits how long a connecting client waits for the database."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 

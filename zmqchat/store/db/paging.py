@@ -1,7 +1,5 @@
 """Limits the size of result pages, and the number of values in a statement."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Decides when the failures of a node's database checks become a problem or a note."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 REPEAT_AFTER_S = 20.0  # outlasts a restart or a failover

@@ -1,7 +1,5 @@
 """Remembers the latest case entries that changed no agent's bell, so that they wake no node."""
 
-from __future__ import annotations
-
 import collections
 import threading
 

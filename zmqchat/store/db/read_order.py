@@ -4,8 +4,6 @@ The chat's reads enter the thread pool at once. Each other urgency has a few slo
 its remaining reads wait outside. No urgency can take another's slots, so none starves.
 """
 
-from __future__ import annotations
-
 import asyncio
 import bisect
 import contextlib

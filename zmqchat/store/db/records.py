@@ -1,7 +1,5 @@
 """Records that the store accepts and returns."""
 
-from __future__ import annotations
-
 import enum
 import re
 from typing import Any, NamedTuple

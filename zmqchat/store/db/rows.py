@@ -1,7 +1,5 @@
 """The columns that queries select, and the conversion of result rows to records."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

@@ -3,8 +3,6 @@
 A node's fingerprints are those of the secret that it signs with, and of any other that it accepts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.store.db import key_values

@@ -4,8 +4,6 @@ Each kind of slow work has one thread. More would finish no sooner, since they s
 the event loop would have to compete with each of them.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from typing import Concatenate

@@ -1,7 +1,5 @@
 """Measures what takes the space in a database, without reading the files."""
 
-from __future__ import annotations
-
 import msgspec
 import peewee
 from peewee import fn

@@ -1,7 +1,5 @@
 """Write transactions for nodes and CLI commands. A transaction never overlaps an erasure."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager

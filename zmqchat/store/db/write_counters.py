@@ -4,8 +4,6 @@ They are rows of the settings table, and exist only on a database server. A node
 that its concurrent transactions never wait for each other.
 """
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import threading

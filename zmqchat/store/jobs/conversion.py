@@ -1,7 +1,5 @@
 """Converts the old data for which a migration would need a frozen copy of many modules."""
 
-from __future__ import annotations
-
 from zmqchat.store.cases import topic_backfill
 from zmqchat.store.db import key_values
 from zmqchat.store.db.transactions import Transactions

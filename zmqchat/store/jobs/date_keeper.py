@@ -1,7 +1,5 @@
 """Stores the believed date, and counts the cluster's running time while the clock is doubted."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable

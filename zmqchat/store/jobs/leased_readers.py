@@ -1,7 +1,5 @@
 """Reads each account of a channel, such as a mailbox, on the one node that holds its lease."""
 
-from __future__ import annotations
-
 import abc
 import asyncio
 import contextlib

@@ -3,8 +3,6 @@
 A lease is a row in the settings table, with the value ``HOLDER EXPIRY_MS``.
 """
 
-from __future__ import annotations
-
 import math
 import time
 

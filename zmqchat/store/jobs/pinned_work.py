@@ -1,7 +1,5 @@
 """Records which node holds the state of work that spans several requests."""
 
-from __future__ import annotations
-
 from zmqchat.store.db import key_values, nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import NodeRecord

@@ -1,7 +1,5 @@
 """The restore hold: after a restore, nothing is sent or purged until an admin confirms."""
 
-from __future__ import annotations
-
 from zmqchat.store.db import audit_log, believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry

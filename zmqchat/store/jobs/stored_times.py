@@ -11,8 +11,6 @@ If the clock is wrongly behind, as after a bad boot, correct times also seem to 
 So the job delays the repairs that cannot be undone (``needs_trust``) until it trusts the clock.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 import time

@@ -5,8 +5,6 @@ per second whether a job is due, and only then competes for the lease, so an idl
 nothing. If the holder dies, another node takes over when the lease has expired.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Awaitable, Callable, Sequence

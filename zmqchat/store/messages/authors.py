@@ -1,7 +1,5 @@
 """Distinguishes the team's people from bots and automatic messages."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from peewee import JOIN, fn

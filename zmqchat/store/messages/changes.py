@@ -1,7 +1,5 @@
 """Reads the changes of a conversation for a customer who polls."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.protocol.client_events import Message, Position

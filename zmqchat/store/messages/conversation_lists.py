@@ -1,7 +1,5 @@
 """The rows of the desk's lists, and their cursors. `store.queue` has the order of the queue."""
 
-from __future__ import annotations
-
 import collections
 import hashlib
 import re

@@ -1,7 +1,5 @@
 """Conversation queries: messages, latest seqs and read marks."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Iterator
 from typing import Any
@@ -185,7 +183,7 @@ def get_states(database: Database, conversations: Collection[str]) -> list[Conve
     states: list[ConversationState] = []
     for batch in batched(conversations):
         names = ", ".join([database.param] * len(batch))
-        sql = f"SELECT {_STATE_COLUMNS} FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
+        sql = f"SELECT {_STATE_COLUMNS} FROM conversation WHERE customer IN ({names})"  # noqa: S608 - placeholders only
         states += map(state_from_row, database.execute_sql(sql, batch).fetchall())
     return states
 

@@ -4,8 +4,6 @@ The new values replace the account's display name and `Details.email`, so everyt
 those follows. `Edits` records only where they came from.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 The details are stored as JSON in the column ``details_json``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Any
 

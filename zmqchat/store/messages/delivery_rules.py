@@ -3,8 +3,6 @@
 Reports can arrive late, twice, or out of order, so each names the attempt that it is about.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from zmqchat.protocol.delivery import DeliveryState

@@ -3,8 +3,6 @@
 An answer that stays in the chat has no row. A row holds no address and no text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Converts drafts (messages not yet stored) to rows, and compares them with stored data."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from zmqchat.protocol.buttons import read_labels

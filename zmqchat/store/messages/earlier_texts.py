@@ -1,7 +1,5 @@
 """Reads the edit history: the earlier texts of messages, and the list of edited messages."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple
 

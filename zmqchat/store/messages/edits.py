@@ -4,8 +4,6 @@ The message row always has the current text, so lists and e-mails need no other 
 The replaced text moves to ``message_edit``; see `earlier_texts`.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.config.feature_modules import find_declared

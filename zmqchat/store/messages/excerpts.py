@@ -1,7 +1,5 @@
 """Shortens the messages in a list's rows, which show only one line of them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from zmqchat.protocol.client_events import Message

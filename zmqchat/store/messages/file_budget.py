@@ -1,7 +1,5 @@
 """Limits the bytes of files that a node's jobs hold in memory together."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import deque

@@ -4,8 +4,6 @@ Each chunk is looked up separately, so a reader follows a move in either directi
 erasure. No database thread or connection waits for the file store.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """*Forget* and *This isn't my conversation*, which end access and delete no message."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from zmqchat.protocol.customer_profile import CustomerAttributes, Details, Edits

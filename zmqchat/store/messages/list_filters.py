@@ -1,7 +1,5 @@
 """Filters and totals of the conversation lists. The desk's ``filter-rules.js`` must agree."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 

@@ -5,8 +5,6 @@ replies. A chat mail is counted under a keyed hash of its address, with no link 
 the count survives a change of address and an erasure, and is deleted after a day.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Masks every text in a customer's details, whichever field holds it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

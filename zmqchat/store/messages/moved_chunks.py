@@ -1,7 +1,5 @@
 """Fetches the chunks of moved files, and reports the failures of the file store."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

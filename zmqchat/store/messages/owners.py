@@ -1,7 +1,5 @@
 """Reads each conversation's *owner* (its team and assignee), to filter live events."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection
 from typing import Any, NamedTuple

@@ -5,8 +5,6 @@ ones. Only their ids tell them apart. The statements are plain SQL, because they
 reconnect and every poll.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from zmqchat.protocol.client_events import Position
@@ -31,7 +29,7 @@ def is_contradicted(database: Database, conversation: str, head: int, position: 
 
 def find_id(database: Database, conversation: str, seq: int) -> str:
     """Return the id of a message, or "" if there is none."""
-    sql = f"SELECT m.id FROM {_MESSAGES} WHERE c.customer = ? AND m.seq = ?"  # nosec B608 # noqa: S608 - a constant
+    sql = f"SELECT m.id FROM {_MESSAGES} WHERE c.customer = ? AND m.seq = ?"  # noqa: S608 - a constant
     row = database.execute_sql(sql.replace("?", database.param), (conversation, seq)).fetchone()
     return format_id(row[0]) if row else ""
 
@@ -43,7 +41,7 @@ def find_newest_ids(
     ids: dict[tuple[str, int], str] = {}
     for batch in batched(conversations):
         where = f"m.seq = c.last_seq AND c.customer IN ({', '.join([database.param] * len(batch))})"
-        sql = f"SELECT c.customer, m.seq, m.id FROM {_MESSAGES} WHERE {where}"  # nosec B608 # noqa: S608 - placeholders only
+        sql = f"SELECT c.customer, m.seq, m.id FROM {_MESSAGES} WHERE {where}"  # noqa: S608 - placeholders only
         for name, seq, message_id in database.execute_sql(sql, batch).fetchall():
             ids[name, seq] = format_id(message_id)
     return ids

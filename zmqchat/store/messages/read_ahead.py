@@ -1,7 +1,5 @@
 """Fetches several chunks of a moved file with one request, for a reader that proceeds in order."""
 
-from __future__ import annotations
-
 import time
 
 from zmqchat.store.messages.files import CHUNK_BYTES, FetchChunk, MovedChunk

@@ -8,8 +8,6 @@ A row with a ``letter`` is an e-mail that becomes several messages. It is claime
 and delivered by the e-mail feature.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Updates a case when an agent's scheduled answer is delivered, is held, or fails."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from zmqchat.protocol.client_events import Role

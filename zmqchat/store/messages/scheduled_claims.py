@@ -7,8 +7,6 @@ An answer with ``hold_if_answered`` becomes a held message if a colleague has an
 `scheduled_answers.hold_overtaken`.
 """
 
-from __future__ import annotations
-
 import functools
 import math
 from collections.abc import Collection

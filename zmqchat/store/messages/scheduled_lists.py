@@ -1,7 +1,5 @@
 """The scheduled messages by or to a person: listing, export and erasure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

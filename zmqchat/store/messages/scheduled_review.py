@@ -6,8 +6,6 @@ are stopped like failed ones. The authors of the others are asked to check them.
 One key has the range of row ids that remain. Every node finishes the review before it delivers.
 """
 
-from __future__ import annotations
-
 from typing import Any, Protocol
 
 from peewee import fn

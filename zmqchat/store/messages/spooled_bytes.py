@@ -1,7 +1,5 @@
 """Holds large input in a temporary file while it arrives, or waits for its turn."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os
@@ -21,7 +19,7 @@ def get_temporary_folder(database_url: str) -> Path:
     if database := sqlite_path(database_url):
         return Path(database).parent
     # `tempfile.gettempdir` would keep a node on a read-only file system from starting.
-    return Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108 # nosec B108
+    return Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108
 
 
 class SpooledBytes:

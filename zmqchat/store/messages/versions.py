@@ -1,7 +1,5 @@
 """The few columns that show whether a node or a desk has missed a change of a conversation."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any, NamedTuple
 

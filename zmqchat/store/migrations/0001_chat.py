@@ -1,7 +1,5 @@
 """Conversations with their messages, and the nodes that registered."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The newest login of each user who may have one session, and what the cluster keeps for itself."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

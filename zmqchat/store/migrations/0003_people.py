@@ -1,7 +1,5 @@
 """Accounts, what was done with them, and who was erased."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

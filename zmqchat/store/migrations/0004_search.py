@@ -1,7 +1,5 @@
 """The tokens that messages are found by, and how far they have been made."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

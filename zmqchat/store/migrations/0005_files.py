@@ -1,7 +1,5 @@
 """Files that are sent with messages, kept in parts, so that every node can serve them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Sign-ins that were ended before their tokens did."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

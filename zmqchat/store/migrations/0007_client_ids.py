@@ -1,7 +1,5 @@
 """The unique key of client ids begins with the client id."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

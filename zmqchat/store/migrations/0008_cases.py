@@ -1,7 +1,5 @@
 """What the desk knows of a conversation: whether it is done, who waits, whose it is, and notes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

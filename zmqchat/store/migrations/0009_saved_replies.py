@@ -1,7 +1,5 @@
 """Answers that agents give often."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Agents who are away, and who is an agent."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

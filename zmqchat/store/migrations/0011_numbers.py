@@ -1,7 +1,5 @@
 """What a team's numbers are made of: waits that ended, and ratings by their time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """What is told of customers beside their messages."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

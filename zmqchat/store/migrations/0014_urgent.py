@@ -1,7 +1,5 @@
 """What is urgent."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

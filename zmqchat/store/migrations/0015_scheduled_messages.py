@@ -1,7 +1,5 @@
 """Messages that are to be delivered later."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """What is said to everybody who is connected."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

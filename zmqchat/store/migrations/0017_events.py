@@ -1,7 +1,5 @@
 """What receivers outside are to be told of."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

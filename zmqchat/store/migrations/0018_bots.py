@@ -1,7 +1,5 @@
 """Who is a bot."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -4,8 +4,6 @@ Nodes of the previous release use ``message_tokens`` and ``indexed`` until they 
 next release can drop both tables: no node that still runs by then uses them.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee
@@ -142,7 +140,7 @@ _SQLITE = (
     " INSERT INTO search_index (search_index, rowid, tokens)"
     " VALUES ('delete', old.message, old.tokens); END",
     *(
-        f"CREATE TRIGGER {table}_owner AFTER DELETE ON {owner} BEGIN"  # nosec B608 # noqa: S608 - our own names
+        f"CREATE TRIGGER {table}_owner AFTER DELETE ON {owner} BEGIN"  # noqa: S608 - our own names
         f" DELETE FROM {table} WHERE {owner} = old.id; END"
         for table, owner in _OLD
     ),

@@ -1,7 +1,5 @@
 """Settings in the database, with their secrets and pictures, and profiles of agents."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Teams, auditors and the read log."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

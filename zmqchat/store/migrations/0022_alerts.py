@@ -1,7 +1,5 @@
 """Notifications, the steps and throttles of alerts, and the targets of queued events."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

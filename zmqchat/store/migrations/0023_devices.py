@@ -1,7 +1,5 @@
 """Signed-in devices, alert preferences, and the agents who are looking at the desk."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

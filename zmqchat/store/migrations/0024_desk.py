@@ -1,7 +1,5 @@
 """Topics, labels and snoozing."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Edited and withdrawn messages, and replies."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

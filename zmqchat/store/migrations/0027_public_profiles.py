@@ -1,7 +1,5 @@
 """An agent's consent to show their first name and picture to customers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """Passkeys, authenticator apps and recovery codes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

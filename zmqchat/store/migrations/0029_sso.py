@@ -1,7 +1,5 @@
 """Single sign-on: linked identities, their sessions, and used nonces."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

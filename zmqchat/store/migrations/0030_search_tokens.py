@@ -1,7 +1,5 @@
 """Empties the search index of messages, which nodes then rebuild with longer tokens."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Scheduled answers record the last message before them, and are listed by customer."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _TABLE = "scheduled_message"

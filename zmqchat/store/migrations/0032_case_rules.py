@@ -1,7 +1,5 @@
 """Why a wait ended, new reasons for entries, typing, and when a scheduled answer was written."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = (

@@ -1,7 +1,5 @@
 """The health record of each outside service, and the admins' notifications about it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The delivery states of answers that leave the chat."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

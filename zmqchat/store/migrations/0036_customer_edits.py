@@ -1,7 +1,5 @@
 """What agents have edited in a customer's details."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """The addresses, keys, read positions and reply routes of channels."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

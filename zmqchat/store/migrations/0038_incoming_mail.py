@@ -1,7 +1,5 @@
 """Received e-mails, and their originals."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The e-mails that were sent from mailboxes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Links between the conversations of one person."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The buttons of messages, and a customer's request for a person."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = (

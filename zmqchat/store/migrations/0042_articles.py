@@ -1,7 +1,5 @@
 """Details of saved replies, and the sections of the help centre."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

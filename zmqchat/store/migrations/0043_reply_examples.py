@@ -1,7 +1,5 @@
 """The questions from which suggestions learn."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """What messengers have received, and the state of their customers' addresses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The parts in which answers are sent to messengers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """What imports have stored, and the state of the last run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

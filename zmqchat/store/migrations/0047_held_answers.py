@@ -1,7 +1,5 @@
 """Scheduled answers that are held if a colleague answers first."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

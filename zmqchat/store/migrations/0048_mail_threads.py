@@ -1,7 +1,5 @@
 """An address can have one conversation per thread, which replies find by a Message-ID."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

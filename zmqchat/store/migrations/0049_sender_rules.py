@@ -1,7 +1,5 @@
 """The sender rules of mailboxes, and how far each agent has seen the set-aside list."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

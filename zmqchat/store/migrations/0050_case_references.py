@@ -1,7 +1,5 @@
 """Case entries that point to another conversation, and the time from which each thread waits."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """What each received e-mail has taken from its sender's quota."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _INDEXED = ("sender_hash", "at", "writer_hash", "quota_bytes")

@@ -1,7 +1,5 @@
 """A scheduled message can be a letter, with recipients and several files."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The e-mails that have yet to be copied to a Sent folder."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The Bcc recipients of sent e-mails."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

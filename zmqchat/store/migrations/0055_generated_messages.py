@@ -1,7 +1,5 @@
 """Whether a message began as generated text."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """The code of a service's last failure."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

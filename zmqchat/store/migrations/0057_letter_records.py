@@ -1,7 +1,5 @@
 """One record for each letter, from its draft to its end."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Indexes that let a person's export find their audit entries and the copies of their e-mails."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """The times from which waits count, where they differ from the stored start."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """The team's note about a customer, and the fields from the shop's back end."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Tokens with scopes, and their names in the audit log and the read log."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

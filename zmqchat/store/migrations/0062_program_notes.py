@@ -1,7 +1,5 @@
 """Marks the notes that a program wrote with an agent's personal token."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

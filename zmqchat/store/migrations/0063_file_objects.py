@@ -1,7 +1,5 @@
 """Pointers to file contents in a bucket, and the list of its objects."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

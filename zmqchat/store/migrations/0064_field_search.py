@@ -1,7 +1,5 @@
 """The search index of customers' fields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

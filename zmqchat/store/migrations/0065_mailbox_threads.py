@@ -3,8 +3,6 @@
 The default has changed to ``thread``. With the key, nodes of the last release place mail alike.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -5,8 +5,6 @@ matched to its other rows by its texts. One that they changed becomes private, s
 have made the change.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from typing import Any

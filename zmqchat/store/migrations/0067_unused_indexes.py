@@ -1,7 +1,5 @@
 """Drops the search index that 0019 replaced, and the key that 0007 replaced."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Converts the conversations of release 0.1, and the case entries of 0.2."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.store.migrations import id_ranges, read_now_ms, run_sql

@@ -1,7 +1,5 @@
 """Adds the code to each cause that release 0.5 or earlier stored as text only."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

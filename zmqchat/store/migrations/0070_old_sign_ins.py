@@ -1,7 +1,5 @@
 """Revokes the sign-ins that releases 0.2 and 0.6 may have left valid."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from zmqchat.store.migrations import id_ranges, read_now_ms, run_sql

@@ -1,7 +1,5 @@
 """Removes what the erasures of release 0.3, and the restores up to 0.5, left behind."""
 
-from __future__ import annotations
-
 import hmac
 from typing import Any
 
@@ -26,7 +24,7 @@ def _delete_erased_addresses(db: Any, key: bytes) -> None:
         names = [name for (name,) in run_sql(db, _CUSTOMERS, *ids)]
         by_hash = {hmac.digest(key, name.encode(), "sha256").hex(): name for name in names}
         marks = ", ".join("?" * len(by_hash)) or "NULL"
-        erased = f"SELECT name_hash FROM erasure WHERE name_hash IN ({marks})"  # nosec B608 # noqa: S608
+        erased = f"SELECT name_hash FROM erasure WHERE name_hash IN ({marks})"  # noqa: S608
         for (name_hash,) in run_sql(db, erased, *by_hash):
             name = by_hash[name_hash]
             for (route,) in run_sql(db, "SELECT id FROM reply_route WHERE customer = ?", name):

@@ -1,7 +1,5 @@
 """Records that the access from a customer's e-mailed links was ended."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = {"link_access_ended_at": "BIGINT", "link_access_kept": "VARCHAR(32)"}

@@ -1,7 +1,5 @@
 """Records which address an answer was e-mailed to, and how often it has followed a new one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = {"recipient_hash": "VARCHAR(16)", "further_addresses": "SMALLINT"}

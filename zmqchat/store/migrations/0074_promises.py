@@ -1,7 +1,5 @@
 """Remembers the time of a snooze after a customer's message has ended it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = ("promised_until", "was_promised_until")

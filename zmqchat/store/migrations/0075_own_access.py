@@ -1,7 +1,5 @@
 """Records that a visitor has ended the identities that did not come from a link."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """The earlier targets and opening hours. A node adds the first rows: they depend on nodes.yaml."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import peewee

@@ -1,7 +1,5 @@
 """Marks an agent's notice, which is interim like a messenger's template, but asks for no reply."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,7 +1,5 @@
 """The team whose target judges an ended wait, and how a conversation got its team."""
 
-from __future__ import annotations
-
 from typing import Any
 
 _COLUMNS = (("ended_wait", "team", 32), ("conversation", "team_source", 16))

@@ -7,8 +7,6 @@ interrupted may already have created some of them, and must skip those when it i
 Every statement is also its own transaction there, so a script changes rows one by one, or by pages.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -34,7 +32,7 @@ def read_now_ms(database: Any) -> int:
 
 def id_ranges(database: Any, table: str) -> Iterator[tuple[int, int]]:
     """Yield the first and the last id of each page of a table."""
-    query = f"SELECT id FROM {table} WHERE id > ? ORDER BY id LIMIT {PAGE_ROWS}"  # nosec B608 # noqa: S608
+    query = f"SELECT id FROM {table} WHERE id > ? ORDER BY id LIMIT {PAGE_ROWS}"  # noqa: S608
     last_id = -1
     while rows := run_sql(database, query, last_id):
         last_id = rows[-1][0]

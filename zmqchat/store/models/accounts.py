@@ -1,7 +1,5 @@
 """Tables for accounts, tokens, logins, erasures and the audit log."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

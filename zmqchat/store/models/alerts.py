@@ -1,7 +1,5 @@
 """Tables for notifications and alerts. Their rows are deleted with the account or conversation."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import UserTable

@@ -1,7 +1,5 @@
 """The base class of all models, and the marks that say what a text column holds."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, ClassVar
 

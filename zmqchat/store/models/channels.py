@@ -1,7 +1,5 @@
 """Tables that all channels share; see `zmqchat.store.channels`."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

@@ -1,7 +1,5 @@
 """Tables for the cluster's nodes and internal settings."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

@@ -1,7 +1,5 @@
 """Tables for the support desk: case history, customer details, saved replies and announcements."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

@@ -1,7 +1,5 @@
 """Tables for agents' devices, alert preferences and desk activity."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import UserTable

@@ -1,7 +1,5 @@
 """The table of second factors."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import UserTable

@@ -1,7 +1,5 @@
 """Tables for the health of outside services and timed jobs. They hold no customer data."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import UserTable

@@ -1,7 +1,5 @@
 """Tables that let an import add only what is new."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

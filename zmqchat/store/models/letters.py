@@ -1,7 +1,5 @@
 """The table of the e-mails that agents write."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

@@ -1,7 +1,5 @@
 """Tables for webhook and e-mail delivery."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

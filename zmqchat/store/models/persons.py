@@ -1,7 +1,5 @@
 """The table of `zmqchat.features.persons`."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

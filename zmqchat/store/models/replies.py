@@ -1,7 +1,5 @@
 """Tables that extend saved replies to help articles. The texts are in `desk`."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

@@ -1,7 +1,5 @@
 """Tables for the search indexes, which nodes can rebuild."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import (

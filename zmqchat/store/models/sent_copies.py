@@ -1,7 +1,5 @@
 """The table of e-mails that have yet to be copied to a Sent folder."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

@@ -1,7 +1,5 @@
 """The table of e-mails to customers that can be replied to."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

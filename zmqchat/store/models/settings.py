@@ -1,7 +1,5 @@
 """Tables for the settings that admins change in the browser."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

@@ -1,7 +1,5 @@
 """Tables for single sign-on."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.accounts import UserTable

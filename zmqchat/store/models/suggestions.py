@@ -1,7 +1,5 @@
 """The questions from which suggestions learn."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

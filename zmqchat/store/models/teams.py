@@ -1,7 +1,5 @@
 """Tables for team membership and the access log. The teams themselves are stored as settings."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, no_names

@@ -1,7 +1,5 @@
 """Tables for topics and their labels."""
 
-from __future__ import annotations
-
 import peewee
 
 from zmqchat.store.models.base import Table, free_text, no_names

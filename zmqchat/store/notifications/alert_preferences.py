@@ -1,7 +1,5 @@
 """Each agent's personal alert settings: a pause, daily quiet hours, e-mails and language."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from collections.abc import Iterator

@@ -9,8 +9,6 @@ A handover of a colleague's work stores one notification per conversation, with 
 the column ``author``. In a *grouped* list, the newest one stands for all of them.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 from collections.abc import Collection, Iterator, Mapping

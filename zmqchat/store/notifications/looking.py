@@ -3,8 +3,6 @@
 These agents need no alerts. Rows expire unless their node renews them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Any
 

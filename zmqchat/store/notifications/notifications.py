@@ -1,7 +1,5 @@
 """Stores notifications for agents and teams, and queues their delivery by push, mail or chat."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 They have a table of their own, since every other notification is about a conversation.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Collection, Mapping
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 Nodes use the coroutines, which occupy none of their threads. Commands use the blocking methods.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """Finds the moved files whose objects a bucket or a backup repository lacks."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import sqlite3

@@ -5,8 +5,6 @@ ask a metadata address for missing credentials. All options that decide where a 
 who signs it, are therefore explicit.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Mapping
 from datetime import timedelta
@@ -45,7 +43,7 @@ def make_client(
         return {
             "access_key_id": key_id,
             "secret_access_key": secret,
-            "token": None,  # nosec B105 - no token
+            "token": None,
             "expires_at": None,
         }
 

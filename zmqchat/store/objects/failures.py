@@ -1,7 +1,5 @@
 """Turns the S3 library's error texts, which have many lines, into a `BucketError`."""
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Iterable

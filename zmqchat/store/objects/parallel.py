@@ -1,7 +1,5 @@
 """Lets a command handle several objects at once, since each request mostly waits."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait

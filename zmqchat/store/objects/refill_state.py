@@ -4,8 +4,6 @@ A refill is *unfinished* until it has tried every backup, even if its command wa
 *running* only while the command renews the record, so an abandoned one lets backups expire.
 """
 
-from __future__ import annotations
-
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions

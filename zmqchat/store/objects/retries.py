@@ -3,8 +3,6 @@
 The library's own retries stay short: they ignore Ctrl-C, and also wait for a wrong address.
 """
 
-from __future__ import annotations
-
 import logging
 import random
 import time

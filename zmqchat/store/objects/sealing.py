@@ -5,8 +5,6 @@ file is therefore a range of the object. The key is only in the file's row, so d
 erases the file, whatever the bucket retains.
 """
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ An answer gets a delivery state with its first attempt. Until then, it is only a
 The state has a hash of the attempt's address, which shows whether the address has changed since.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import Any
 

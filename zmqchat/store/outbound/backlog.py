@@ -1,7 +1,5 @@
 """How much is waiting, and since when: queued events, and customers without an answer."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import peewee

@@ -6,8 +6,6 @@ event's ``target``. A claimed event is never sent again: without a result, it be
 Edits and withdrawals wait in the same queue. They can be repeated, and need no claim.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -3,8 +3,6 @@
 The job in `stored_times` calls this module. It never shortens a delay that a receiver requested.
 """
 
-from __future__ import annotations
-
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.store.db.bulk import RowChange, paced
 from zmqchat.store.db.clock import latest_plausible_ms

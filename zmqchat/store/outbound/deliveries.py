@@ -4,8 +4,6 @@ A *receiver name* is the key under which a webhook's events are queued and its a
 The log is not exported. An erasure clears the responses, which could quote an event.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 

@@ -5,8 +5,6 @@ events. Retries use exponential backoff. Events that keep failing for `MAX_AGE_M
 that period restarts when a paused receiver resumes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """When a waiting conversation may be reassigned, and its alert may escalate."""
 
-from __future__ import annotations
-
 from zmqchat.store.queue.order import QueueEntry
 
 

@@ -3,8 +3,6 @@
 They share a channel and a site, and so their general targets and opening hours.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

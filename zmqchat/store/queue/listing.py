@@ -1,7 +1,5 @@
 """Pages of the desk's *Waiting* list, in the order of the queue."""
 
-from __future__ import annotations
-
 import re
 
 from msgspec import UNSET

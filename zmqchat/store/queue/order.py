@@ -1,7 +1,5 @@
 """The order of the queue. The desk has a copy of it, which is tested with the same examples."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

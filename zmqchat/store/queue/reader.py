@@ -7,8 +7,6 @@ database leaves out its remaining rows, except those that something else may mov
 a team's shorter target.
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from operator import attrgetter

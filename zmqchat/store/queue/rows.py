@@ -1,7 +1,5 @@
 """Completes the rows of the desk's lists, for responses and for events."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

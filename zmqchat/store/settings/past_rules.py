@@ -7,8 +7,6 @@ The version at time 0 covers everything before the first record. It follows the 
 wait has ended in that time, so the first imported history gets the values at its import.
 """
 
-from __future__ import annotations
-
 import bisect
 import functools
 from collections.abc import Callable

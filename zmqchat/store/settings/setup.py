@@ -1,7 +1,5 @@
 """Setup progress, for the welcome page and the checklist shown on an empty desk."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config import Config

@@ -3,8 +3,6 @@
 They are in the table of the secrets, but are not settings: writing one reloads nothing.
 """
 
-from __future__ import annotations
-
 from zmqchat.config.cards import CardId
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions

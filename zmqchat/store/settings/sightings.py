@@ -1,7 +1,5 @@
 """Records when each site's widget was last loaded (a *sighting*) on each of its origins."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.store.db.dialects.base import Database

@@ -4,8 +4,6 @@ Each row holds one *card*: a section of the settings, such as a site, a webhook 
 Functions that write must run inside a transaction. `zmqchat.settings` validates the values.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from zmqchat.config.cards import CardId

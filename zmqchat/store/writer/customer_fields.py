@@ -4,8 +4,6 @@ Only two kinds of field count: those in a token that the site has signed, and th
 customer's record. A page's own fields, under ``said``, are never read here.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 from collections.abc import Collection, Iterable

@@ -4,8 +4,6 @@ A *login* is a page's claim to be its user's only session. Its *epoch* is a numb
 with each login of that user. Within a batch, all messages count as older than the new logins.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 Each commit has a high fixed cost, which a busy node saves at the price of a little latency.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Final

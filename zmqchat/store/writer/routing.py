@@ -3,8 +3,6 @@
 See docs/owners/teams.md.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The settings that the store applies, as one immutable record."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 

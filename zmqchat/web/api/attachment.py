@@ -1,7 +1,5 @@
 """Responses that are streamed as a file."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """REST API for an agent's own notifications."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

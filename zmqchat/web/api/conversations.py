@@ -1,7 +1,5 @@
 """REST API for finding conversations: lists, online customers, read marks and polling."""
 
-from __future__ import annotations
-
 import heapq
 from typing import Any, Literal, NamedTuple
 
@@ -22,6 +20,7 @@ from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
+from zmqchat.store.messages.changes import ConversationChanges
 from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
 from zmqchat.store.queue import listing
 from zmqchat.store.queue.deadlines import with_deadlines
@@ -346,7 +345,7 @@ class PollRequest(msgspec.Struct, rename="camel"):
 class PollResult(msgspec.Struct, rename="camel"):
     """A conversation's changes. The other fields are those of WELCOME."""
 
-    changes: changes.ConversationChanges
+    changes: ConversationChanges
     node: str
     nodes: list[str]
     user: str

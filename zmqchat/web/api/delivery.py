@@ -1,7 +1,5 @@
 """REST API for the delivery states of answers."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

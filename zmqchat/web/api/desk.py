@@ -1,7 +1,5 @@
 """REST API for the desk: cases, notes and colleagues. For agents only."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 from typing import Annotated

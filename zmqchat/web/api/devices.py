@@ -1,7 +1,5 @@
 """REST API for a team member's own devices and alert preferences."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 from urllib.parse import quote

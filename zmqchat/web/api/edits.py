@@ -1,7 +1,5 @@
 """REST API for editing and withdrawing messages."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -3,8 +3,6 @@
 A *held* message is delivered only if its sender releases it before the hold expires.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

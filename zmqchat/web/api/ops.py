@@ -3,8 +3,6 @@
 To *drain* a node is to move its clients to other nodes and then stop it.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """REST API for logos and profile pictures."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """REST API for a team member's own profile and password, and for public profiles."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

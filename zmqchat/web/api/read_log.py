@@ -1,7 +1,5 @@
 """REST API for the read log, which records who opened, searched or exported conversations."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, read_log

@@ -3,8 +3,6 @@
 Its path is that of the original application that zmqchat replaces.
 """
 
-from __future__ import annotations
-
 import asyncio
 from urllib.parse import quote
 

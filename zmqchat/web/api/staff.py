@@ -3,8 +3,6 @@
 This API excludes customer accounts, whose names are chosen by the customer or the site.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Annotated

@@ -1,7 +1,5 @@
 """REST API for team membership and the choice of a team. Teams are changed as settings cards."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused

@@ -1,7 +1,5 @@
 """REST API that lets operators trace a message's delivery on this node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """The HTML pages: templates rendered for each request, since the list of nodes changes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, NamedTuple

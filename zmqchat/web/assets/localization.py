@@ -1,7 +1,5 @@
 """Chooses the language for a page or for the widget's launcher button."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ requested version. A node finds out a peer's version by requesting ``/favicon.ic
 to a versioned URL. It repeats this only after the peer has restarted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

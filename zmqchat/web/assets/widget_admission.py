@@ -1,7 +1,5 @@
 """Measures a node's queues for the `PageViewLimiter`, while page views are frequent."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 

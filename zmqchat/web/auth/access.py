@@ -3,8 +3,6 @@
 In auth mode "accounts", users are authenticated. Mode "open" trusts the name that a client sends.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.cluster.cluster import Cluster

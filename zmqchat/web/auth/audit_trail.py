@@ -5,8 +5,6 @@ for each action and address. Each action by an authenticated user is recorded at
 `ENTRIES_PER_MIN` times per minute.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable

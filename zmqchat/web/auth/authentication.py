@@ -5,8 +5,6 @@ Open mode trusts the name that a client sends. Accounts mode authenticates every
 ``desk`` is the name of the account that all agents share.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal, Protocol
 

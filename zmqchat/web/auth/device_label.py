@@ -1,7 +1,5 @@
 """Builds a device label from the User-Agent header. Product names need no translation."""
 
-from __future__ import annotations
-
 # The first match wins: Android also claims to be Linux, and Edge claims to be Chrome and Safari.
 _SYSTEMS: dict[str, tuple[str, ...]] = {
     "iPhone": ("iPhone",),

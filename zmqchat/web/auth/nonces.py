@@ -1,7 +1,5 @@
 """Replay protection for single-use WebSocket tickets."""
 
-from __future__ import annotations
-
 import collections
 import itertools
 

@@ -10,8 +10,6 @@ shop's page must never reach the desk.
 The image's node may lack a public URL. Its only own origin is then the one that a request is for.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple

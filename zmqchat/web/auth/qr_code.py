@@ -1,7 +1,5 @@
 """QR codes for authenticator apps and for adding a phone."""
 
-from __future__ import annotations
-
 
 def make_qr_code(text: str) -> str:
     """Return an SVG picture as a data URL."""

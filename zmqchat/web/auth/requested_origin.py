@@ -4,8 +4,6 @@ Only localhost and IP addresses count: another site can point a name of its own 
 rebinding). The result is for the requesting client alone. Never build a link from it.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 

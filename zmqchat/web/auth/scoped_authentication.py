@@ -4,8 +4,6 @@
 Every request reads its token from the database, so a revocation applies to all nodes at once.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Accounts with a password get a cookie. Customers get an *identity*: a token that
 Failures are written to the audit log, and count towards the sign-in limits.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

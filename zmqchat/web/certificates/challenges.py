@@ -1,7 +1,5 @@
 """The site on port 80: it answers the authority's challenge, and redirects all else to HTTPS."""
 
-from __future__ import annotations
-
 import contextlib
 import string
 from pathlib import Path

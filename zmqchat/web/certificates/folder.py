@@ -1,7 +1,5 @@
 """The files of a domain, through which the nodes and commands of one machine cooperate."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """Creates private keys, and the certificate that a node serves until it has a real one."""
 
-from __future__ import annotations
-
 import datetime
 
 from cryptography import x509

@@ -1,7 +1,5 @@
 """Orders one certificate with the http-01 challenge. `order_process` runs this as a program."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from pathlib import Path

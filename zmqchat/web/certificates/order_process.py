@@ -1,7 +1,5 @@
 """Runs `order` in a child process, so that the ACME library takes no memory in a node."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 

@@ -1,7 +1,5 @@
 """Keeps a node's certificate current, and records failed orders in the health record."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

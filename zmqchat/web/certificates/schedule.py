@@ -1,7 +1,5 @@
 """Decides when to order a certificate. Times are milliseconds since 1970."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat import backoff

@@ -1,7 +1,5 @@
 """HTTPS requests to the certificate authority: trusted CAs, the proxy, nonces and Retry-After."""
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 import ssl

@@ -3,8 +3,6 @@
 A connection is *half-open* until its first request arrives.
 """
 
-from __future__ import annotations
-
 from typing import NoReturn
 
 from tornado.httputil import HTTPServerRequest

@@ -4,8 +4,6 @@ Rejections are counted per limit. Configurable limits are named after their key 
 section of the configuration. Each rejected address is logged at most once per minute.
 """
 
-from __future__ import annotations
-
 import collections
 import logging
 from collections.abc import Callable

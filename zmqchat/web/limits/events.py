@@ -1,7 +1,5 @@
 """Rate limits on the events that a user sends."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Allowance, Allowances

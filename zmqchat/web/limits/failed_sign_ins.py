@@ -17,8 +17,6 @@ The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttle
 separately, so that a flood of made-up names cannot evict them.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections import OrderedDict
 

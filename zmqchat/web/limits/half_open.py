@@ -8,8 +8,6 @@ At the limit, a new connection evicts an existing one:
   Until then, new connections must wait; otherwise, clients in a burst would evict each other.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 BROWSER_CONNECTIONS = 6  # connections that a browser opens at once

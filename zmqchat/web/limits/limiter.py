@@ -1,7 +1,5 @@
 """A node's limiters: one each for connections, events, requests, sign-ins and page views."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from zmqchat.config import Limits

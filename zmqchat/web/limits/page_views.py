@@ -1,7 +1,5 @@
 """Decides which page views may connect a closed widget, so that a surge cannot block new chats."""
 
-from __future__ import annotations
-
 from zmqchat.web.limits.rates import Bucket
 
 # Always admitted: if so few views find the node slow, they are not the cause.

@@ -5,8 +5,6 @@ a separate global limit is needed. Once a session hits its limit, all its events
 one second, so that new events do not overtake the ones that the client has to resend.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 
 MAX_KEYS = 10_000

@@ -1,7 +1,5 @@
 """Rate limits on REST requests, pages, uploads and new identities."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

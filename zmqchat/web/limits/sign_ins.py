@@ -1,7 +1,5 @@
 """Applies the sign-in backoff of `FailedSignIns` to HTTP requests."""
 
-from __future__ import annotations
-
 from tornado.httputil import HTTPServerRequest
 
 from zmqchat.errors import ErrorCode, Limited

@@ -1,7 +1,5 @@
 """Counters for limits on concurrent use, such as connections per address."""
 
-from __future__ import annotations
-
 import collections
 
 

@@ -3,8 +3,6 @@
 They stay in the list, for programs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A node's *incarnation* is its start time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import enum
@@ -44,8 +42,8 @@ class ProblemKind(enum.StrEnum):
     DUPLICATE_NODE = "twice"  # two instances ran under one name
     STRANGER = "stranger"  # frames arrive from a node with another database
     RESTORE = "restore"
-    OTHER_SECRET = "other_secret"  # nosec B105 # noqa: S105 - nodes have different secrets
-    SECRET = "secret"  # nosec B105 # noqa: S105 - the cluster secret has changed
+    OTHER_SECRET = "other_secret"  # noqa: S105 - nodes have different secrets
+    SECRET = "secret"  # noqa: S105 - the cluster secret has changed
     SETTING = "setting"  # a stored setting is unusable
     SERVICE = "receiver"  # an outside service, or a background job
     CERTIFICATE = "certificate"

@@ -5,8 +5,6 @@ clients stay and are only notified. The same holds if the SQLite files, which al
 replaced.
 """
 
-from __future__ import annotations
-
 import collections
 import logging
 import math

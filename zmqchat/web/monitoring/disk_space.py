@@ -1,7 +1,5 @@
 """Judges the room that is left for an SQLite database, or on a node's machine."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

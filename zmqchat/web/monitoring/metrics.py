@@ -3,8 +3,6 @@
 Hot paths increment plain integers, which `NodeCollector` reads on each scrape.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Lists the machines that run no node, for the health report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config import Config

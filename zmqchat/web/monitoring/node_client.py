@@ -1,7 +1,5 @@
 """HTTP client for requests to other nodes, by commands and by nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import enum
 import importlib

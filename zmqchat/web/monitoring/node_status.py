@@ -1,7 +1,5 @@
 """Node status: the figures for `zmqchat status`, the /ops page and the metrics."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

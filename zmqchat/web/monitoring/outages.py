@@ -1,7 +1,5 @@
 """Logs lost forwarder connections and a wrong system clock."""
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Mapping

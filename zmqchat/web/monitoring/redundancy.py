@@ -3,8 +3,6 @@
 They never affect readiness, since that would take working nodes out of the load balancer.
 """
 
-from __future__ import annotations
-
 import logging
 
 from zmqchat.config import Config, sqlite_path

@@ -1,7 +1,5 @@
 """Keeps this release from migrating a database that nodes before the previous release still use."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Literal

@@ -1,7 +1,5 @@
 """Keeps a node from joining nodes with another cluster secret, whose visitors it would refuse."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """Refuses an argument that an operation declares, but cannot apply to this request."""
 
-from __future__ import annotations
-
 from zmqchat.errors import InvalidField
 
 

@@ -4,8 +4,6 @@ The routing table, the access test, docs/openapi.json and docs/reference/rest.md
 these declarations. Run scripts/generate after changing a declaration.
 """
 
-from __future__ import annotations
-
 import enum
 import inspect
 import re

@@ -1,7 +1,5 @@
 """Removes stored texts from responses to tokens that cannot read."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import asdict, replace
 

@@ -1,7 +1,5 @@
 """Passes a request on to the node that holds its state, so that clients can use any node."""
 
-from __future__ import annotations
-
 import logging
 from typing import ClassVar
 

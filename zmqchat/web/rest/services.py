@@ -1,7 +1,5 @@
 """Dependencies of the request handlers."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, NamedTuple, cast
 

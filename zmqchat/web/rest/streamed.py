@@ -1,7 +1,5 @@
 """The base class of handlers that accept a large body only after checking the request's headers."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Mapping
 from pathlib import Path

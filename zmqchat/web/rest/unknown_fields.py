@@ -1,7 +1,5 @@
 """Finds a field in a JSON body that its operation does not declare."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

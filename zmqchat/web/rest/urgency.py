@@ -1,7 +1,5 @@
 """Gives each REST request its place in the order of reads (`store.db.read_order`)."""
 
-from __future__ import annotations
-
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.web.auth.rights import Right

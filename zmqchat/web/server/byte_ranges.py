@@ -1,7 +1,5 @@
 """The Range and If-Range headers of RFC 9110, sections 14 and 13.1.5."""
 
-from __future__ import annotations
-
 import re
 
 from tornado.httputil import HTTPServerRequest

@@ -1,7 +1,5 @@
 """The stream of a client connection, which holds its limiter slots and its one timer."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Any

@@ -1,7 +1,5 @@
 """Parses client WebSocket frames (RFC 6455), processing all buffered frames in one pass."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from typing import NamedTuple

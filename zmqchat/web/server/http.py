@@ -14,8 +14,6 @@ first byte of its first request, which starts header_timeout_s.
 Once a WebSocket takes over the stream, these timeouts end, and it pings the client instead.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from http import HTTPStatus
@@ -69,7 +67,7 @@ class LimitedRequest(HTTPMessageDelegate):
         self._limiter = limiter
         self._is_delegated = False
         self._body_bytes = 0
-        assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - see Server
+        assert isinstance(connection.stream, ClientStream)  # noqa: S101 - see Server
         self._stream: ClientStream = connection.stream
         if self._stream.had_request:
             self._stream.start_idle_timer(connection)

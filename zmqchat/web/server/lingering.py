@@ -4,8 +4,6 @@ Closing a socket with unread data resets it. A client that is still sending then
 response, and a proxy reports 502.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

@@ -3,8 +3,6 @@
 Stock Tornado accepts up to a hundred new connections before serving existing ones.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -193,5 +191,5 @@ class Server(HTTPServer):
         self, server_conn: object, request_conn: HTTPConnection
     ) -> HTTPMessageDelegate:
         delegate = super().start_request(server_conn, request_conn)
-        assert isinstance(request_conn, HTTP1Connection)  # nosec B101 # noqa: S101 - only HTTP/1 is served
+        assert isinstance(request_conn, HTTP1Connection)  # noqa: S101 - only HTTP/1 is served
         return LimitedRequest(delegate, request_conn, self._limiter, self._find_max_body)

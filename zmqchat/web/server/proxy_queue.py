@@ -4,8 +4,6 @@ The kernel's backlog serves the oldest first. Once that takes longer than client
 works only for clients that have left, and their retries keep the backlog full.
 """
 
-from __future__ import annotations
-
 import asyncio
 import select
 import socket

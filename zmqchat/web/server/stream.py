@@ -4,8 +4,6 @@ Tornado's own streams create a Future for each read and write, wake a task, and 
 data. For clients that send only occasional messages, that overhead is half the event loop's work.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

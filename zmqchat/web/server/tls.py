@@ -4,8 +4,6 @@ After a reload, open connections keep using the old certificate. If the new one 
 error is logged and the old one stays in use.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import datetime
@@ -202,7 +200,7 @@ def _load_server_context(cert: str, key: str) -> ssl.SSLContext:
     context.set_alpn_protocols(["http/1.1"])
     try:
         # Without this argument OpenSSL would prompt for the password of a protected key.
-        context.load_cert_chain(cert, key, password="")  # nosec B106 # not a real password
+        context.load_cert_chain(cert, key, password="")
     except ssl.SSLError as error:
         raise ConfigError(f"tls: {cert} and {key}: {_describe_error(error)}") from error
     return context

@@ -1,7 +1,5 @@
 """Keeps clients from filling the log through Tornado's own messages."""
 
-from __future__ import annotations
-
 import logging
 import ssl
 

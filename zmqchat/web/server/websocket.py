@@ -3,8 +3,6 @@
 Tornado still handles the handshake, closing and control frames.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from tornado.httputil import HTTPHeaders

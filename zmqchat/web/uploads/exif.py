@@ -1,7 +1,5 @@
 """Reads and writes the Exif orientation, the only tag that affects how a picture is shown."""
 
-from __future__ import annotations
-
 import struct
 
 UPRIGHT = 1

@@ -5,8 +5,6 @@ which point into ``mdat``. Items that a decoder needs are kept; the rest are ove
 that offsets stay valid. Image sequences keep only their first frame. See ISO/IEC 14496-12, 8.11.
 """
 
-from __future__ import annotations
-
 import bisect
 import itertools
 import struct

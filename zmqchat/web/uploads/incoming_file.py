@@ -3,8 +3,6 @@
 Memory use is limited to roughly one chunk, regardless of the file size.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Collection, Iterator
 

@@ -7,8 +7,6 @@ extra images. Exif data is reduced to the orientation tag. Files with stray data
 are rejected, since that data could contain anything.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 

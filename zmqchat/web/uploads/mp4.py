@@ -4,8 +4,6 @@ These files consist of nested boxes (ISO/IEC 14496-12). A box with metadata beco
 of zeros, so that offsets stay valid. Tracks are not changed, not even those with GPS data.
 """
 
-from __future__ import annotations
-
 import struct
 
 from zmqchat.web.uploads.picture import Filter

@@ -1,7 +1,5 @@
 """Base classes for filters that remove metadata from pictures."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Callable
 

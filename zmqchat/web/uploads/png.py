@@ -5,8 +5,6 @@ removed, since some editors leave cropped-out content there. Exif data is reduce
 tag.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 

@@ -1,7 +1,5 @@
 """Stores a file that a channel has received, with the checks of an upload."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import sys

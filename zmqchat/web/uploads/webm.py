@@ -1,7 +1,5 @@
 """Distinguishes WebM videos from WebM sound recordings, which start with the same bytes."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.web.uploads.picture import Filter

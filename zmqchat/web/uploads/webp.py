@@ -4,8 +4,6 @@ Metadata chunks are replaced with padding of the same length, because the file h
 size has already been written. The orientation is removed too, since browsers ignore it in WebP.
 """
 
-from __future__ import annotations
-
 import struct
 
 from zmqchat.protocol.file_types import FileFormat

@@ -1,7 +1,5 @@
 """What must hold after every step."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 
 from tests.features.email.model.ledger import MARK, Ledger, Letter

@@ -1,7 +1,5 @@
 """Two agents with two tabs each write letters over a bad network, around one conversation."""
 
-from __future__ import annotations
-
 import functools
 
 from tests.features.email.model import checks, story

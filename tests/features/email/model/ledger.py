@@ -1,7 +1,5 @@
 """The model's own record of letters and matters."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """A node with two mailboxes and restricted teams, seen through REST and its outgoing mail."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

@@ -1,7 +1,5 @@
 """What people and agents do. To add a step, write a method with `step`, and update the ledger."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import itertools

@@ -1,7 +1,5 @@
 """A browser tab with one letter, as far as the node can tell."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Judges each request by what it does to a letter. It doesn't know how versions are compared."""
 
-from __future__ import annotations
-
 from tests.features.email.model.checks import require
 from tests.features.email.model.ledger import Matter
 from tests.features.email.model.shop import ModelShop

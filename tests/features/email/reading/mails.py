@@ -1,7 +1,5 @@
 """Builds the bytes of mails, and finds the remains of a token in a record."""
 
-from __future__ import annotations
-
 import base64
 import email
 import email.header

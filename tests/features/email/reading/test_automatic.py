@@ -1,7 +1,5 @@
 """Distinguishing automatic mail from people's, and reading bounces."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.features.email.reading.mails import mail, multipart, part

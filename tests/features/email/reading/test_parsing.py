@@ -1,7 +1,5 @@
 """Reading a mail's text, headers and files."""
 
-from __future__ import annotations
-
 import base64
 import email
 import email.policy

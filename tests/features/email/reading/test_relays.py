@@ -1,7 +1,5 @@
 """People's mail that a contact form, a group or an inbox rule passed on."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.features.email.reading.mails import mail

@@ -1,7 +1,5 @@
 """A real letter comes back as mail programs and link scanners change it."""
 
-from __future__ import annotations
-
 import html
 import re
 

@@ -1,7 +1,5 @@
 """No sign-in link or token is left in anything that is read from a mail."""
 
-from __future__ import annotations
-
 import base64
 import html
 import quopri

@@ -1,7 +1,5 @@
 """The process that parses mail: its life cycle and its limits."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

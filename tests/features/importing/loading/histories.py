@@ -1,7 +1,5 @@
 """A source whose histories are written as short scripts."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """What a first, a repeated and an interrupted import store."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -3,8 +3,6 @@
 It imports nothing of the product. Times are whole seconds since 1970.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import itertools

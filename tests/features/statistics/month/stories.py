@@ -1,7 +1,5 @@
 """What customers and agents do in a month. A story yields the time of its next step."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 import random

@@ -3,8 +3,6 @@
 ``ZMQCHAT_MONTH_SEEDS="2 3"`` plays other months.
 """
 
-from __future__ import annotations
-
 import calendar
 import csv
 import datetime

@@ -1,7 +1,5 @@
 """A local server in place of Hugging Face, for every test in this folder."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer

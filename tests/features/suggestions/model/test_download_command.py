@@ -1,7 +1,5 @@
 """`zmqchat model download` with a small file, and without the conversion, which needs the extra."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import zipfile

@@ -1,7 +1,5 @@
 """The vectors of the real model, and the thread that computes them."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The model in running nodes: switching it on, downloading it, and reporting its problems."""
 
-from __future__ import annotations
-
 import filecmp
 import math
 

@@ -1,7 +1,5 @@
 """The desk's action row: the cost of common actions, and their safeguards."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

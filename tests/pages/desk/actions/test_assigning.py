@@ -1,7 +1,5 @@
 """Taking and assigning conversations, as two agents see it."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The desk's rows, heading and empty states, and its layout on small screens."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """The desk's customer panel: visit details, site data, contact details and blocking."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

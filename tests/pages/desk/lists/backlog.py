@@ -1,7 +1,5 @@
 """A desk with a backlog of mail."""
 
-from __future__ import annotations
-
 import time
 
 from playwright.sync_api import Locator, Page

@@ -1,7 +1,5 @@
 """The desk's lists: row contents, ordering and filtering."""
 
-from __future__ import annotations
-
 import re
 import sqlite3
 import time

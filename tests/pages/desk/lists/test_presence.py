@@ -1,7 +1,5 @@
 """What the desk's page shows of users whose node may be dead."""
 
-from __future__ import annotations
-
 import signal
 
 import pytest

@@ -1,7 +1,5 @@
 """Many customers, agents on a node each, and a node that dies: no customer is missed."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import sqlite3

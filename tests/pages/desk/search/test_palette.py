@@ -1,7 +1,5 @@
 """Commands in the palette: which are offered, and when Enter runs one."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Route, expect
 

@@ -1,7 +1,5 @@
 """Searching from the desk: results in the palette while typing, and all of them in the list."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """The desk as an app: installation, web push, links to conversations, and the offline page."""
 
-from __future__ import annotations
-
 import datetime
 import io
 

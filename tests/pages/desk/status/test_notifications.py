@@ -1,7 +1,5 @@
 """Sounds and notifications: only for new messages, once, and from one tab."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

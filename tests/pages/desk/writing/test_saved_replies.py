@@ -1,7 +1,5 @@
 """Creating saved replies, and inserting them into an answer."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

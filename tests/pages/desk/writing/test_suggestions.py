@@ -1,7 +1,5 @@
 """The line of suggested replies, and the blanks, headings and pictures of a reply."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

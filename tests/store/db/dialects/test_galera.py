@@ -1,7 +1,5 @@
 """Nodes that use different members of a Galera cluster, as when their proxies disagree."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

@@ -3,8 +3,6 @@
 To the server, a connection that a test leaves unused looks like that of a frozen process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

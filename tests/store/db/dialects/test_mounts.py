@@ -1,7 +1,5 @@
 """SQLite files on network file systems are refused."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

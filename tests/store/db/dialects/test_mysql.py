@@ -1,7 +1,5 @@
 """MySQL and MariaDB specifics: connections, errors, the clock and concurrent batches."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

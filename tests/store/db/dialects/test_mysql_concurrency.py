@@ -1,7 +1,5 @@
 """Concurrent batches, erasures and registrations on a database server."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

@@ -1,7 +1,5 @@
 """SQLite specifics: opening the file, errors and lock fairness."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sqlite3

@@ -5,8 +5,6 @@ run COMMAND...  run a command on the cluster's machine, such as kubectl, curl or
 stop            end the cluster
 """
 
-from __future__ import annotations
-
 import os
 import sys
 

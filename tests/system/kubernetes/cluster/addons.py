@@ -1,7 +1,5 @@
 """Installs Traefik, MariaDB and volumes in the running cluster."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

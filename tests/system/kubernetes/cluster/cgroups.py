@@ -1,7 +1,5 @@
 """The cluster's cgroups. They are below the caller's, so that the caller's limits still apply."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Configures and starts the programs of Kubernetes, inside the namespaces."""
 
-from __future__ import annotations
-
 import json
 import resource
 import secrets

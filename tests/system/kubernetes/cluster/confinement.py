@@ -3,8 +3,6 @@
 Its network has no route out. /sys and all sysctls but those of that network are read-only.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

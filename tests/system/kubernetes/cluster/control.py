@@ -1,7 +1,5 @@
 """Starts, enters and stops the cluster from outside. A machine runs one at a time."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

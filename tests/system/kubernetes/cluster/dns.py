@@ -1,7 +1,5 @@
 """A stand-in for CoreDNS, which knows the addresses of Services and of the chat's domain."""
 
-from __future__ import annotations
-
 import socket
 import socketserver
 import struct

@@ -1,7 +1,5 @@
 """Builds the cluster's images with Podman, on the stand-in bases of tests/system/containers."""
 
-from __future__ import annotations
-
 import subprocess
 
 from tests.support.processes import CACHE, ROOT

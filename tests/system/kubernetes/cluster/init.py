@@ -1,7 +1,5 @@
 """The cluster's process 1. When it ends, the kernel ends all others."""
 
-from __future__ import annotations
-
 import os
 
 from tests.system.kubernetes.cluster import addons, components, confinement

@@ -1,7 +1,5 @@
 """The cluster's addresses, names and files."""
 
-from __future__ import annotations
-
 from tests.support.processes import CACHE
 
 MACHINE = "machine"

@@ -1,7 +1,5 @@
 """The command line of ``scripts/bench-cluster``."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

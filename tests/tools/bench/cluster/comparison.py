@@ -1,7 +1,5 @@
 """The table that compares the builds, and the sizing that follows from it."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import statistics

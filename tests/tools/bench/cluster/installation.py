@@ -1,7 +1,5 @@
 """One build's nodes and database, with earlier conversations, a mailbox and open desks."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

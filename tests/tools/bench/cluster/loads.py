@@ -1,7 +1,5 @@
 """The loads that come from desks and their customers. Every build gets the same schedule."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Signed-in customers browse a site in Chromium, and leave the chat closed."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

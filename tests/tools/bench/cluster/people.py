@@ -1,7 +1,5 @@
 """What customers and agents do. Each step waits for its result, so a lost message fails the run."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import time

@@ -1,7 +1,5 @@
 """Each scenario starts its installations once, and then alternates between them."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import math

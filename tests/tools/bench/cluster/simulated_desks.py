@@ -1,7 +1,5 @@
 """Controls the simulated desks in the folder ``desks``, which share Node.js processes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -4,8 +4,6 @@ The build under test runs this file in place of ``-m zmqchat``, with the counter
 argument. SQLite's trace callback would take the GIL again for each statement, and distort times.
 """
 
-from __future__ import annotations
-
 import itertools
 import mmap
 import runpy

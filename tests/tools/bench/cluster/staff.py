@@ -1,7 +1,5 @@
 """Creates a database with agents. The build under test runs this file."""
 
-from __future__ import annotations
-
 import sys
 from unittest import mock
 

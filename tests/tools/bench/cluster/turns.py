@@ -1,7 +1,5 @@
 """Lets running installations take turns under a load, and subtracts their idle cost."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Sequence

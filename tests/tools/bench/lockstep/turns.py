@@ -1,7 +1,5 @@
 """Lets a node finish all work for one request before the desk sends the next, and counts both."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys

@@ -1,7 +1,5 @@
 """The things that people do. None waits for its result, so the next ones overlap with it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Compares what people typed and were shown with the database."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field

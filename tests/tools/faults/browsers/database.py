@@ -1,7 +1,5 @@
 """Finds the marks and the case actions in a cluster's database."""
 
-from __future__ import annotations
-
 import re
 import sqlite3
 from contextlib import closing

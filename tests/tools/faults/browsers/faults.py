@@ -1,7 +1,5 @@
 """Two nodes that browsers reach through proxies, and the faults of both."""
 
-from __future__ import annotations
-
 import random
 import re
 import time

@@ -1,7 +1,5 @@
 """The things that agents do with letters. Each begins in a correspondent's conversation."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

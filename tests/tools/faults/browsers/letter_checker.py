@@ -1,7 +1,5 @@
 """Compares the letters that agents typed, sent and undid with the mails that have left."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Brings mail to the shop, and reads the mail that has left it."""
 
-from __future__ import annotations
-
 import email.policy
 import email.utils
 import re

@@ -3,8 +3,6 @@
 The seed decides the steps. Which requests the faults hit also depends on timing.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 import time

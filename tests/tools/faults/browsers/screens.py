@@ -1,7 +1,5 @@
 """Inspects the tabs after the faults have stopped."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """The things that agents do while a letter's Send cannot reach a node."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Locator
 
 from tests.tools.faults.browsers.actions import Step

@@ -1,7 +1,5 @@
 """The people of a run, and their observed tabs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -4,8 +4,6 @@ A *place* is the name of a chat conversation, or the address and matter of an e-
 A file's mark contains the hash of its content.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import re

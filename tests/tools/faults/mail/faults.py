@@ -3,8 +3,6 @@
 Most wait for a moment at which a mail is being read or sent, which a random time rarely hits.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import re

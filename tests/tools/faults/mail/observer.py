@@ -1,7 +1,5 @@
 """Finds the marks in the conversations and in the inboxes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sqlite3

@@ -1,7 +1,5 @@
 """What the customers write, and how the agent answers them."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """One run: customers write by e-mail and in the chat while faults happen; then all is checked."""
 
-from __future__ import annotations
-
 import asyncio
 import email.utils
 import json

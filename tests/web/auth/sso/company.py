@@ -1,7 +1,5 @@
 """A node that uses the test provider, and a minimal browser."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from urllib.parse import parse_qsl, urlencode, urljoin, urlsplit

@@ -1,7 +1,5 @@
 """Roles and teams, when the provider's groups change or are missing."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """Sessions, alerts and the health record while the provider fails."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

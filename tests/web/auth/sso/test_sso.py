@@ -1,7 +1,5 @@
 """Single sign-on against a real provider."""
 
-from __future__ import annotations
-
 import re
 from unittest import mock
 

@@ -1,7 +1,5 @@
 """What the provider says of a user reaches sockets and other nodes without a periodic check."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from urllib.parse import parse_qsl, urlsplit

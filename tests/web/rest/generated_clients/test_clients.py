@@ -1,7 +1,5 @@
 """Clients that are generated from a node's document make the manual's requests."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

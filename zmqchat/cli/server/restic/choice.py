@@ -4,8 +4,6 @@ A database is *sound* if it is intact and consistent. A *verified* snapshot is s
 all its moved files.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 

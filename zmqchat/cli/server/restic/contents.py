@@ -1,7 +1,5 @@
 """The contents of a snapshot: a backup file, and a copy of the configuration's folder."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import stat

@@ -1,7 +1,5 @@
 """Writes a snapshot as a backup file."""
 
-from __future__ import annotations
-
 import functools
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Finds what restic has left out of a result. It reports that only in words, and exits with 0."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 

@@ -1,7 +1,5 @@
 """Tells the backups of a database from those of its clone, by their trails alone."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.cli.server.restic.repository import ResticSnapshot

@@ -1,7 +1,5 @@
 """The certificates and the proxy with which restic reaches an S3 server."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

@@ -5,8 +5,6 @@ has, so a changed target, a second machine and an interrupted run need no bookke
 remain sealed: their keys expire with the backups of the database.
 """
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import shutil

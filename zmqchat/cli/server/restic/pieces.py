@@ -4,8 +4,6 @@ restic stores a large file in parts of a megabyte or two, and a small file as on
 index pages that lie scattered between the attachments, so most of a large part would be unchanged.
 """
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Brings a server back from a snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from pathlib import Path
 

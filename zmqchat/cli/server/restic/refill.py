@@ -3,8 +3,6 @@
 The bucket's listing shows what is left to do, so a repeated command continues an interrupted one.
 """
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import functools

@@ -4,8 +4,6 @@ The copy is a dated file, which expires with the daily backups. A recovery reads
 so it never chooses this one.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from zmqchat.cli.common import warn

@@ -1,7 +1,5 @@
 """The recovery key and the off-site target, in a file that only root can read."""
 
-from __future__ import annotations
-
 import re
 import secrets
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Sets up restic on a server, and its off-site target."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

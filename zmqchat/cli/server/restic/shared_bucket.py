@@ -1,7 +1,5 @@
 """Recognises an off-site target that would be lost together with the moved files."""
 
-from __future__ import annotations
-
 import re
 
 WARNING = (

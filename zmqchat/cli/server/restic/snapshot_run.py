@@ -1,7 +1,5 @@
 """One daily backup into the local restic repository, and into an off-site one."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

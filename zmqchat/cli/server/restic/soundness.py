@@ -1,7 +1,5 @@
 """Reads an unverified snapshot, to find out whether it can be recovered."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

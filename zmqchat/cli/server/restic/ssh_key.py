@@ -1,7 +1,5 @@
 """Creates the key for an SFTP target, and ensures what OpenSSH requires to use it."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import stat

@@ -1,7 +1,5 @@
 """The places that can hold a repository: an S3 bucket, an SFTP server, or a folder."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys
@@ -63,7 +61,7 @@ class BackupTarget(msgspec.Struct, frozen=True, omit_defaults=True):
 
 def ask_for_target(address: str, region: str) -> BackupTarget:
     """Validate an address, and ask for the credentials that it needs."""
-    key_id = secret = ""  # nosec B105
+    key_id = secret = ""
     if _S3.fullmatch(address):
         key_id = ask_for_secret("Access key ID", "AWS_ACCESS_KEY_ID")
         secret = ask_for_secret("Secret access key", "AWS_SECRET_ACCESS_KEY")

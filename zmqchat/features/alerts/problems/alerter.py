@@ -4,8 +4,6 @@ These alerts bypass the event queue, and need no write, so that they also leave 
 full. A node that dies right after sending one repeats it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Chooses the node that speaks for the cluster. A lease would fail on a full disk."""
 
-from __future__ import annotations
-
 from zmqchat.web.rest.services import Services
 
 

@@ -1,7 +1,5 @@
 """Calls an outside monitor while all is well, so that it also notices a dead server."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from zmqchat.config.environment import HEARTBEAT_VARIABLE, read_secret_variable

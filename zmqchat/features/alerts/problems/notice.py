@@ -1,7 +1,5 @@
 """The text of an alert about problems, for each medium."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Stores the incidents as key-value pairs: one each, and one per alerted recipient."""
 
-from __future__ import annotations
-
 import hashlib
 
 from zmqchat.features.alerts.problems.rules import Incident, Incidents

@@ -1,7 +1,5 @@
 """The addresses, devices and group chats that are alerted about problems."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.config import Config

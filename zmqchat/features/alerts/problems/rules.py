@@ -1,7 +1,5 @@
 """When a problem is announced: once it has lasted, then daily, and when it is over."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 from typing import NamedTuple
 

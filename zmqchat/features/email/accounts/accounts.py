@@ -1,7 +1,5 @@
 """Looks up a mailbox's settings, credentials and gateway."""
 
-from __future__ import annotations
-
 import dataclasses
 
 from zmqchat.config import MailboxConfig

@@ -3,8 +3,6 @@
 The client holds the PKCE verifier or the device code, encrypted, so any node can continue.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

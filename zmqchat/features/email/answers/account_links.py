@@ -3,8 +3,6 @@
 They stay in the stored mail, since the desk may be the only place where its owner can read it.
 """
 
-from __future__ import annotations
-
 import re
 from urllib.parse import unquote
 

@@ -1,7 +1,5 @@
 """REST API for writing an e-mail that answers none."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

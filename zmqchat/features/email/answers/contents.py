@@ -1,7 +1,5 @@
 """Collects the text of a mailbox's e-mail: the answers, the signature and the quote."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.features.email.answers import quotes

@@ -1,7 +1,5 @@
 """Export, erasure and retention of sent e-mails. Reply keys are secret, and are not exported."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

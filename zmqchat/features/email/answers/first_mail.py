@@ -1,7 +1,5 @@
 """Stores the e-mail of ``POST /api/mails``, which starts a thread. The desk uses `letters`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Customers who were imported before their mailbox was connected have a placeholde
 The mailbox claims them when it is first read. Any mailbox claims one who writes to it.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sends an e-mail from a mailbox with a reply key, and chooses the mailbox for a chat mail."""
 
-from __future__ import annotations
-
 import json
 import logging
 from collections.abc import Awaitable, Callable, Sequence

@@ -1,7 +1,5 @@
 """The addresses that get no answer: invalid ones, and the shop's own, which would start a loop."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Reads what an answer or a forward quotes of a mail: only its new text."""
 
-from __future__ import annotations
-
 import datetime
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """Decides which replies ask for a rating, and makes their link, which can do nothing else."""
 
-from __future__ import annotations
-
 import asyncio
 
 from zmqchat.config import MailboxConfig

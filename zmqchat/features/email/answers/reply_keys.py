@@ -4,8 +4,6 @@ A key is in three headers, since each can be lost. Some services replace the Mes
 programs drop References, and not every server delivers addresses with a plus sign.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 

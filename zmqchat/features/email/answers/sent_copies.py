@@ -3,8 +3,6 @@
 The transaction that claims an answer also completes its copy, so a crash cannot separate the two.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import logging

@@ -1,7 +1,5 @@
 """The headers by which mail programs show a reply together with the mail that it answers."""
 
-from __future__ import annotations
-
 import base64
 import re
 import secrets

@@ -1,7 +1,5 @@
 """Guesses the language of a text, by comparing its character n-grams with our own translations."""
 
-from __future__ import annotations
-
 import functools
 import math
 import re

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of sender rules, and of the agents' marks in the set-aside list."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.features.email.corrections import merged_senders

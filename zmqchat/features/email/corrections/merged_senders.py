@@ -8,8 +8,6 @@ person's: it loses its contact, and each mail in it becomes its writer's, like a
 in copy. The repair runs once per database, and after each import: archives have such threads too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What this part of the feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.email.corrections import sender_rules_api, set_aside_api
 from zmqchat.features.email.corrections.data import DATA
 from zmqchat.features.record import Feature

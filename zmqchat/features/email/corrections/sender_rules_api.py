@@ -1,7 +1,5 @@
 """REST API for sender rules, and for marking a conversation as spam."""
 
-from __future__ import annotations
-
 import datetime
 from typing import Annotated
 

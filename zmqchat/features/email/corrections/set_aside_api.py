@@ -1,7 +1,5 @@
 """REST API for the mails that were set aside."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

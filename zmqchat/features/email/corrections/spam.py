@@ -1,7 +1,5 @@
 """Adds and removes the sender rule for a conversation that an agent marks as spam."""
 
-from __future__ import annotations
-
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import queries, sender_rules

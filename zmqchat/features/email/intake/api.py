@@ -1,7 +1,5 @@
 """REST API for the mails of a conversation."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Any

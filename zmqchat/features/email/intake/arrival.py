@@ -1,7 +1,5 @@
 """What a mail's headers and the settings decide: its mailbox, and who wrote it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Decides whether a mail gets the away reply; see docs/owners/mail.md and RFC 3834."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """Turns the text and the attachments of a mail into the parts of messages."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import itertools

@@ -1,7 +1,5 @@
 """Reads the texts that a reply may quote or repeat."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any

@@ -4,8 +4,6 @@ In the excerpt that the parser gets, a random marker stands for each file and ea
 picture. A picture is read only if the page still has its marker, and is then sent in pieces.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import io

@@ -1,7 +1,5 @@
 """Receives a mail: parses it, uploads its files, stores it once, and notifies the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

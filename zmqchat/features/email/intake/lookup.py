@@ -1,7 +1,5 @@
 """Reads what `placement` needs. The work does not grow with a contact's threads."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple

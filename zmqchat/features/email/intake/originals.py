@@ -4,8 +4,6 @@ The row of a large mail is created first. It expires unless the mail's transacti
 A packed chunk refers to the files of its own mail, which are never deleted without the original.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import AsyncIterator, Iterator, Sequence

@@ -4,8 +4,6 @@ This knows only the form that `write_mail` produces. In it, a boundary names its
 in no header and no encoded content.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 

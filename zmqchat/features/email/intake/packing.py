@@ -4,8 +4,6 @@ Only bytes that were compared become references, so the metadata that a stored p
 stays in the original. Base64 that matches no file is stored decoded.
 """
 
-from __future__ import annotations
-
 import base64
 import enum
 import io

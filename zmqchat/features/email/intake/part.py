@@ -1,7 +1,5 @@
 """What this part of the feature adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.email.answers import sent_copies
 from zmqchat.features.email.intake import api, sender_check_health, set_aside
 from zmqchat.features.email.intake.data import DATA

@@ -1,7 +1,5 @@
 """Reads received mails."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any, NamedTuple
 

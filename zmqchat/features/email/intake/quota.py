@@ -3,8 +3,6 @@
 Mail that is set aside has a separate quota, so that unseen forgeries cannot use up a customer's.
 """
 
-from __future__ import annotations
-
 import hashlib
 from typing import NamedTuple
 

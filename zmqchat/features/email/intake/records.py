@@ -1,7 +1,5 @@
 """What is stored about a received mail beside its messages, and what the desk gets of it."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.features.email.layout.records import MarksState

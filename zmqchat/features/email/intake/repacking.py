@@ -3,8 +3,6 @@
 A chunk restores the same bytes in either form, so this can run beside readers, and be interrupted.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from zmqchat.errors import Refused, UnreadableFile

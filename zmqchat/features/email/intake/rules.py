@@ -1,7 +1,5 @@
 """Checks a mail's sender, and decides where its answers go; see docs/reference/mail-rules.md."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.features.email.answers.own_addresses import OwnAddresses

@@ -1,7 +1,5 @@
 """Decides which mail is set aside; see docs/reference/mail-rules.md. In doubt, it comes in."""
 
-from __future__ import annotations
-
 import enum
 import re
 

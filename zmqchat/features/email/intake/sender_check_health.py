@@ -1,7 +1,5 @@
 """Reports a mailbox whose trusted server has verified none of its recent mail."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from peewee import fn

@@ -1,7 +1,5 @@
 """Finds the fields by which a mail is routed; see docs/reference/team-rules.md."""
 
-from __future__ import annotations
-
 from zmqchat.config import Config
 from zmqchat.config.field_rules import Fields, merge_fields
 from zmqchat.features.email.intake.arrival import Arrival

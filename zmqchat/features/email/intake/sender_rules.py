@@ -1,7 +1,5 @@
 """The rules with which a mailbox lets a sender in, or sets their mail aside."""
 
-from __future__ import annotations
-
 import enum
 from typing import Any
 

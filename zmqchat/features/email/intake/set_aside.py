@@ -1,7 +1,5 @@
 """The list of mails that opened no conversation."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Counts the set-aside mails that are new to each agent, and sends the count to open desks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Any
 

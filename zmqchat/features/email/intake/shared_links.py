@@ -1,7 +1,5 @@
 """Revokes the sign-in links that a mail shows to somebody besides their recipient."""
 
-from __future__ import annotations
-
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.reading.mail import Mail

@@ -1,7 +1,5 @@
 """Mail that the team wrote in a mail program: an answer on proof, and otherwise a note."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 

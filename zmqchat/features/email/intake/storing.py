@@ -1,7 +1,5 @@
 """The one transaction that stores a mail's key, its messages and the mailbox's read position."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Compares subjects, to which mail programs, gateways and help desks add prefixes and tags."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Collection, Iterable

@@ -1,7 +1,5 @@
 """Guesses the customer from the text of a contact form or a forward. An agent must confirm it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 

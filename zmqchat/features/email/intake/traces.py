@@ -1,7 +1,5 @@
 """Finds and erases what a customer's e-mail address has left outside their own conversations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any

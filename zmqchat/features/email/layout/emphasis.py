@@ -3,8 +3,6 @@
 Templates and signatures have colours too, so this is a guess. In doubt, words count as marked.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Finds the cells of a data table in the stored text."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator

@@ -25,8 +25,6 @@ The agent reads "The blue lamp, please", and the link leads to ``text[17:34]``. 
 "red", there would be no layout, and the desk would show the text as it is.
 """
 
-from __future__ import annotations
-
 import bisect
 import functools
 import re

@@ -22,8 +22,6 @@ The body is mapped to the stored text line by line, and the HTML to the body cha
 True
 """
 
-from __future__ import annotations
-
 import re
 from array import array
 from collections import defaultdict, deque

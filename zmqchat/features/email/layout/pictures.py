@@ -1,7 +1,5 @@
 """Decides where a picture stands in the stored text, and at which size."""
 
-from __future__ import annotations
-
 from zmqchat.features.email.layout.matching import ABSENT, Matching
 from zmqchat.features.email.layout.records import NOT_LOADED, ONLY_LINK, PictureFile
 from zmqchat.features.email.reading.limits import MAX_LOGO_BYTES

@@ -1,7 +1,5 @@
 """Decides what a card draws of a mail's HTML, and what it leaves out. This runs in the worker."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter, defaultdict
 from collections.abc import Callable

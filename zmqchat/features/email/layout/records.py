@@ -3,8 +3,6 @@
 Positions count UTF-16 units in the mail's text messages, joined by line breaks.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -1,7 +1,5 @@
 """REST API for an answer, a new e-mail or a forward."""
 
-from __future__ import annotations
-
 from zmqchat import timeouts
 from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import InvalidField

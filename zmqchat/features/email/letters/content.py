@@ -1,7 +1,5 @@
 """What an agent has entered for a letter. Its limits are wider than those for sending."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """Export and erasure of forwarded copies, and of what unsent letters know about a person."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What an author can still do with a draft after losing access to its conversation."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from zmqchat.features.email.letters.content import LetterContent

@@ -1,7 +1,5 @@
 """Export, erasure and retention of the letters' records."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator
 from typing import Any

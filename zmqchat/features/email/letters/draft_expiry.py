@@ -1,7 +1,5 @@
 """Discards forgotten drafts, and deletes the rows of letters that ended long ago."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from peewee import fn

@@ -1,7 +1,5 @@
 """The transactions that save, send, undo and discard a letter. Each is safe to repeat."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 

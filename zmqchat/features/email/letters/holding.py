@@ -1,7 +1,5 @@
 """The transactions that hold a letter, and that undo it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from zmqchat.errors import ErrorCode, Refused

@@ -1,7 +1,5 @@
 """What the row of a scheduled message stores about a letter."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

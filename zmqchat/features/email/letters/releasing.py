@@ -1,7 +1,5 @@
 """The one transaction that replaces a letter's row with its messages, or else with a note."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A transaction that needs both locks a letter's scheduled row before its record.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

@@ -1,7 +1,5 @@
 """Runs the transactions of letters, and notifies the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """After a conflict between tabs, two letters name the same uploads. Each can be sent only once."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from peewee import fn

@@ -1,7 +1,5 @@
 """Refuses an answer whose author has not seen what others did, or has since replaced it."""
 
-from __future__ import annotations
-
 import zlib
 from typing import Annotated, Any
 

@@ -4,8 +4,6 @@ A version is ``WRITER.N``. Each page chooses a random writer and counts its own 
 never needs one response to make the next request.
 """
 
-from __future__ import annotations
-
 import enum
 import hashlib
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Runs an IMAP session in its own thread, on a connection to a checked address."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import importlib

@@ -1,7 +1,5 @@
 """The blocking IMAP commands. Only `append` changes the mailbox."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import imaplib

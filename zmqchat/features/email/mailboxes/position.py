@@ -5,8 +5,6 @@ that has been handled. A node that was frozen can therefore store an old one. Ma
 again, and recognised by its key.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 from typing import NamedTuple

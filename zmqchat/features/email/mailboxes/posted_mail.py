@@ -1,7 +1,5 @@
 """Takes a mail from the body of a request: as it is, from Mailgun's form or Postmark's JSON."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from urllib.parse import unquote_to_bytes

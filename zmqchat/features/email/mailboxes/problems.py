@@ -1,7 +1,5 @@
 """Why a mailbox cannot be used."""
 
-from __future__ import annotations
-
 import enum
 
 from zmqchat.config import MailboxConfig

@@ -1,7 +1,5 @@
 """The route on which forwarding services and mail servers post mail."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

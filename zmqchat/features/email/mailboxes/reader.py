@@ -1,7 +1,5 @@
 """Reads one mailbox in order, and hands each mail to `Intake`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """Runs a reader for each mailbox whose lease this node holds."""
 
-from __future__ import annotations
-
 import datetime
 
 from zmqchat.config import MailboxConfig

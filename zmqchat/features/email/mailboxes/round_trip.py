@@ -1,7 +1,5 @@
 """Tests a mailbox: signs in, opens the folder, sends a mail to it, and waits for that mail."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import email.policy

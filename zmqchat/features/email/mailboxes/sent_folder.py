@@ -4,8 +4,6 @@ Reading a reply there cancels its copy, and copies are only added after reading 
 that the provider has filed, or a node just before its crash, is not added again.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import re

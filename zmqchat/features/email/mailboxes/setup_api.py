@@ -1,7 +1,5 @@
 """The routes with which an admin connects a mailbox."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

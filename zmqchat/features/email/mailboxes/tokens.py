@@ -1,7 +1,5 @@
 """The token with which a program posts mail to a mailbox. Only its hash is stored."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import secrets

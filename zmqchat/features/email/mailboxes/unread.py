@@ -1,7 +1,5 @@
 """Finds the mail that follows a position, also if the position no longer fits the folder."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Sequence
 

@@ -5,8 +5,6 @@ The standards come first: reports (RFC 3464, 5965, 8098), Auto-Submitted and the
 Words that a customer could write, such as "delivery failed", count only with another sign.
 """
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.email.reading import lists, relays

@@ -1,7 +1,5 @@
 """Decodes the texts of a mail. The results have neither NUL nor lone surrogates."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

@@ -1,7 +1,5 @@
 """Cleans every part of a mail, before anything is read from it or rebuilt."""
 
-from __future__ import annotations
-
 import base64
 import html
 import re

@@ -1,7 +1,5 @@
 """Decides which parts of a mail are its text. Every other part is a file."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

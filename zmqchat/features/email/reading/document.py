@@ -3,8 +3,6 @@
 This is the first of two barriers. The second is the sandbox and the CSP of the frame that shows it.
 """
 
-from __future__ import annotations
-
 import base64
 import html
 import re

@@ -1,7 +1,5 @@
 """Finds and decodes the pictures that a mail's HTML contains as ``data:`` URLs."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import unquote
 

@@ -4,8 +4,6 @@ The parsers of the standard library raise on some real mail, and differ between 
 These accept any input.
 """
 
-from __future__ import annotations
-
 import binascii
 import contextlib
 import datetime

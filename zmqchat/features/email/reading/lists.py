@@ -3,8 +3,6 @@
 Relays add List-Unsubscribe or ``Precedence: bulk`` to any mail, so neither is enough by itself.
 """
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.email.reading import relays

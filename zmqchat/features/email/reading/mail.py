@@ -4,8 +4,6 @@ No field contains a sign-in link or token, a lone surrogate or NUL. Addresses ar
 Message ids have no angle brackets.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

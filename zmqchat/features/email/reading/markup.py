@@ -1,7 +1,5 @@
 """Collects the HTML of a cleaned mail and the files that it shows, for its layout."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import struct

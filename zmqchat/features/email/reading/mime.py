@@ -4,8 +4,6 @@ The standard library's parser stores every line as an object, and has no limits.
 slices of the input, and stops at the first limit.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import dataclasses

@@ -1,7 +1,5 @@
 """Turns the bytes of a mail into its record. A node runs this in a worker process."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Describes the tokens that were removed from a mail, so that they can be revoked."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 

@@ -1,7 +1,5 @@
 """Recognizes a person's mail that a program passed on: a contact form, group or inbox rule."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.email.reading.headers import read_addresses

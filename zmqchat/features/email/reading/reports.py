@@ -1,7 +1,5 @@
 """Reads bounces, delay notices and complaints: who was not reached, and by which mail."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Finds the Authentication-Results of the receiving server. Others may be the sender's own."""
 
-from __future__ import annotations
-
 import itertools
 import re
 

@@ -7,8 +7,6 @@ one before. A match is mapped back to the text, and the URL around it is replace
 Tokens are recognized by their form, not by their signature: a damaged or expired one must go too.
 """
 
-from __future__ import annotations
-
 import base64
 import bisect
 import functools

@@ -1,7 +1,5 @@
 """Reads the verdicts of spam filters. A score alone is none: its threshold is unknown."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.email.reading.mime import Part

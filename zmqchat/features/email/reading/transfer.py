@@ -1,7 +1,5 @@
 """Decodes transfer encodings, also damaged ones, and flowed text."""
 
-from __future__ import annotations
-
 import binascii
 import contextlib
 import re

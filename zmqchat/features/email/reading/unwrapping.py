@@ -1,7 +1,5 @@
 """Turns opaquely signed mail and uuencoded files into ordinary parts."""
 
-from __future__ import annotations
-
 import binascii
 import contextlib
 import itertools

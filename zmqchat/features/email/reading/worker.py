@@ -5,8 +5,6 @@ frames: a length of four bytes, then the data. Files have separate frames, so th
 each of them without a copy, and without holding the GIL.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import hashlib

@@ -1,7 +1,5 @@
 """The program of the process that parses mail. It ends when the node closes its pipe."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import resource

@@ -1,7 +1,5 @@
 """REST API for *Answer somebody else*."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Annotated
 

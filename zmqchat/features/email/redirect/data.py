@@ -1,7 +1,5 @@
 """Erases the words above a forward, which became notes in another contact's conversation."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.cases import NOTE, ClosingReason
 from zmqchat.store.cases import references
 from zmqchat.store.db.bulk import RowChange

@@ -3,8 +3,6 @@
 Until then they are unsent uploads of the old conversation's customer, which expire.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Reads a received mail with its messages, and decides what its copy contains."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

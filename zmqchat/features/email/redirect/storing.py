@@ -1,7 +1,5 @@
 """The one transaction that starts the new conversation, and settles the mail in the old one."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Decides how HTML elements nest, and which state each passes on to its content."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from zmqchat.features.email.text.looks import SEE_THROUGH, Look, read_hue, read_look

@@ -4,8 +4,6 @@ Each line ends up in one of the two. In doubt a line is new: a visible quote cos
 hidden question costs a customer.
 """
 
-from __future__ import annotations
-
 import enum
 import itertools
 import re

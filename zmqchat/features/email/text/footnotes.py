@@ -1,7 +1,5 @@
 """Recognises links that became footnotes when a program such as Roundcube turned HTML into text."""
 
-from __future__ import annotations
-
 import re
 
 _TARGET = r"(?:[a-z]{3,9}:\S++|\[link removed\])"

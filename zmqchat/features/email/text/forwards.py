@@ -1,7 +1,5 @@
 """Recognises and splits forwards. Those of Outlook, QQ and Foxmail look like replies."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import NamedTuple

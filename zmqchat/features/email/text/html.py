@@ -1,7 +1,5 @@
 """Converts the HTML of an e-mail to text, in linear time and without loading anything."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

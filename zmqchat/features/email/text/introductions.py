@@ -3,8 +3,6 @@
 A false match can hide new text. A rule therefore needs more evidence if no quote marks follow.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from typing import NamedTuple

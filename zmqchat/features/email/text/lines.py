@@ -1,7 +1,5 @@
 """Splits a text into lines, and reads their quote marks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Numbers the items of an HTML list as a browser does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Reduces the style of an HTML element to the few marks that the desk draws."""
 
-from __future__ import annotations
-
 import colorsys
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A position counts the visible characters before it, without white space.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

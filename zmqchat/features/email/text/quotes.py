@@ -1,7 +1,5 @@
 """Finds the words in a quote that neither we nor the sender have written before."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Finds the texts that we sent in a reply, however they were wrapped and formatted."""
 
-from __future__ import annotations
-
 import bisect
 import itertools
 import re

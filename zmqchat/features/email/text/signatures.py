@@ -1,7 +1,5 @@
 """Tells the words of a mail from its signature, and from the notice of a reaction."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

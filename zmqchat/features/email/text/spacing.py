@@ -1,7 +1,5 @@
 """Decides where CSS keeps neighbouring texts apart, although the HTML has no space between them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

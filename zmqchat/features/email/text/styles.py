@@ -1,7 +1,5 @@
 """Reads the CSS that decides whether text is visible or marked. In doubt, it is ordinary."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Places the cells of an HTML table, and decides whether it has data or is only a layout."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field

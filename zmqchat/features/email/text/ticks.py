@@ -1,7 +1,5 @@
 """Writes checkboxes, radio buttons and the boxes of Word's symbol fonts as Unicode signs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@
 Python versions that we support.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Reads the fonts, sizes, alignment and list levels that can carry a mail's meaning."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

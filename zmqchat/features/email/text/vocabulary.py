@@ -1,7 +1,5 @@
 """The words that mail programs put around a quote or a forward, as case-insensitive patterns."""
 
-from __future__ import annotations
-
 import re
 
 

@@ -1,7 +1,5 @@
 """The errors of an import."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ZmqchatError
 from zmqchat.protocol.names import one_line
 

@@ -3,8 +3,6 @@
 Names, ids and seqs are those of the source; loading translates them. Times have a time zone.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Annotated, Any
 

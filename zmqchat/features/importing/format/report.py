@@ -1,7 +1,5 @@
 """What an import has added and skipped, or what it would in a dry run."""
 
-from __future__ import annotations
-
 import enum
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """The interface between the readers and the loader."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

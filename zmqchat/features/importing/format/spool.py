@@ -1,7 +1,5 @@
 """Groups and sorts any number of records in bounded memory."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Finds or creates the account of each outside agent. A new one is disabled and has no rights."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Stores the content of attachments ahead of their messages, with the checks of an upload."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator, Iterator
 

@@ -1,7 +1,5 @@
 """Collects one customer's new rows into parts, each of which leaves a valid conversation."""
 
-from __future__ import annotations
-
 import bisect
 from typing import Any
 

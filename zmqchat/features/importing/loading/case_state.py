@@ -1,7 +1,5 @@
 """Decides the state of a case after an import; no I/O."""
 
-from __future__ import annotations
-
 from zmqchat.features.importing.loading.rows import CaseRow
 
 

@@ -1,7 +1,5 @@
 """Imports the records that belong to no customer. One that was renamed or deleted here stays so."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """What all steps of one import share."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Converts the messages, entries and waits of one customer to rows."""
 
-from __future__ import annotations
-
 import zlib
 from typing import NamedTuple
 

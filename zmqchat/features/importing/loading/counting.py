@@ -1,7 +1,5 @@
 """Adds stored parts to the report."""
 
-from __future__ import annotations
-
 from zmqchat.features.importing.format.report import Caution, Skip
 from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.numbering import Fate

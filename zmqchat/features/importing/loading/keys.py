@@ -1,7 +1,5 @@
 """The hashes by which a later run recognises what an earlier one has stored."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

@@ -4,8 +4,6 @@ A record is stored in the same transaction as its key. An import can therefore b
 moment, and the next one adds exactly what is missing. A dry run only omits the transactions.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from collections.abc import Callable

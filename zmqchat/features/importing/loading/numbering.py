@@ -1,7 +1,5 @@
 """Decides which messages of a history are new, and gives them their seqs."""
 
-from __future__ import annotations
-
 import bisect
 import enum
 from array import array

@@ -1,7 +1,5 @@
 """Compares a history with what is stored, and yields the parts that add the rest."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """Checks a customer's name, details and address as if they had been entered here."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import msgspec

@@ -1,7 +1,5 @@
 """The rows that an import plans and then stores. Their fields are named like the columns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

@@ -5,8 +5,6 @@ conversation get a separate one, with a proven link to her. That can happen agai
 a contact may have several conversations, each with its own origin. Only the last gets new records.
 """
 
-from __future__ import annotations
-
 import itertools
 
 from zmqchat.features.importing.format.report import Caution

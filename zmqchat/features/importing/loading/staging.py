@@ -1,7 +1,5 @@
 """Reads and checks a whole history, so that bad input is found before any of it is stored."""
 
-from __future__ import annotations
-
 import bisect
 import enum
 from array import array

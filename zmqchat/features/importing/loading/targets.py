@@ -1,7 +1,5 @@
 """Decides which customer here gets a history, and reads what they already have."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Messages can only be appended. If a thread continues after another one was store
 therefore become a further topic. An archive with closing entries already has all these rows.
 """
 
-from __future__ import annotations
-
 import bisect
 
 import msgspec

@@ -3,8 +3,6 @@
 It bypasses the writer and the case rules, so it queues no events and no notifications.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator, Sequence
 from typing import Any

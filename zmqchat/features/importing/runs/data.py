@@ -1,7 +1,5 @@
 """Erases and purges the error of the latest run, which may quote a record."""
 
-from __future__ import annotations
-
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.declarations import FeatureData, PersonalData, PurgeRule
 from zmqchat.store.models.imports import ImportRunTable

@@ -1,7 +1,5 @@
 """Executes a run in its own process: the command, or a child of a node."""
 
-from __future__ import annotations
-
 import logging
 import os
 import signal

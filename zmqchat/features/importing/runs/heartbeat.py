@@ -1,7 +1,5 @@
 """Renews a run's lease, publishes its progress, and stops it on request."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

@@ -1,7 +1,5 @@
 """Everything that the process of a run needs."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config import Config

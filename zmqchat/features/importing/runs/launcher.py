@@ -1,7 +1,5 @@
 """Runs the imports that admins start in the browser, in a child process of the node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

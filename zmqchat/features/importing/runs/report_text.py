@@ -1,7 +1,5 @@
 """An import's report and progress as text for a terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from zmqchat.features.importing.format.report import (

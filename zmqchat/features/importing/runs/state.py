@@ -1,7 +1,5 @@
 """The latest run of the cluster. Its row is also the lease that allows only one run at a time."""
 
-from __future__ import annotations
-
 import enum
 import os
 import secrets

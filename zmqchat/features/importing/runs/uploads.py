@@ -1,7 +1,5 @@
 """Files that admins upload for an import. They are stored on the disk of one node."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import fcntl

@@ -3,8 +3,6 @@
 # Only the chosen reader is loaded.
 # ruff: noqa: PLC0415
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """Describes what to import."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from typing import Annotated, Literal
@@ -36,7 +34,7 @@ class ImportRequest(msgspec.Struct, frozen=True, rename="camel", forbid_unknown_
 
     def without_secrets(self) -> ImportRequest:
         url = re.split("[?#]", self.url)[0]
-        return msgspec.structs.replace(self, url=url, token="")  # nosec B106
+        return msgspec.structs.replace(self, url=url, token="")
 
 
 class SourceAccess(msgspec.Struct, frozen=True):

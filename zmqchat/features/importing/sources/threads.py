@@ -4,8 +4,6 @@ Each thread becomes a topic. Threads follow each other even if their times overl
 come last, since only the last topic of a conversation can be open.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass

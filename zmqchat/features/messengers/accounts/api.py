@@ -1,7 +1,5 @@
 """The routes with which an admin connects, changes and tests messenger accounts."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config.formats import MAX_TITLE_CHARS, TITLE

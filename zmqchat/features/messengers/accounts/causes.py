@@ -1,7 +1,5 @@
 """Writes a failure as the cause in a health record, together with its problem code."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import traceback

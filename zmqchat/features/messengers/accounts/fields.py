@@ -1,7 +1,5 @@
 """Validates an account's options and secrets by the fields of its kind."""
 
-from __future__ import annotations
-
 import re
 import secrets
 import string

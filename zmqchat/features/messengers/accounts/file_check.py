@@ -1,7 +1,5 @@
 """Validates the accounts in nodes.yaml by their kinds, without a database."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.config import Config

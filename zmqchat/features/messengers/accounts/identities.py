@@ -4,8 +4,6 @@ Addresses, message ids and read positions are valid only at one outside account.
 another, new messages would be dropped as duplicates, and answers could reach the wrong person.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 from collections.abc import Collection, Mapping

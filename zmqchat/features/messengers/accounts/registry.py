@@ -1,7 +1,5 @@
 """The kinds of messengers on a node, and a `Messenger` for each account in the settings."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 from collections.abc import Callable, Iterator, Mapping

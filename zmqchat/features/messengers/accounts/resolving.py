@@ -1,7 +1,5 @@
 """Combines the cards of the accounts with their kinds, and finds those that cannot be used."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Collection, Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Creates and changes an account. Its settings and secrets are stored together, or not at all."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, NamedTuple
 

@@ -1,7 +1,5 @@
 """Describes an account for admins: its settings without the secrets, and whether it works."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """What a node gives a messenger: its settings, a checked HTTP client, and shared values."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """How a call to a messenger fails. Secrets are removed from the text before it is used."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.delivery import FailureReason
 
 

@@ -1,7 +1,5 @@
 """Describes a kind of messenger as data, from which the pages build its form and its guide."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 import msgspec

@@ -1,7 +1,5 @@
 """Reads JSON that has no reliable schema, so that one unexpected field loses no message."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The class that the folder of a messenger implements."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """What a messenger sends."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

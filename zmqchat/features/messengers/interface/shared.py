@@ -1,7 +1,5 @@
 """Short-lived secrets that all nodes share for one account, such as an access token."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import secrets

@@ -3,8 +3,6 @@
 An outside id must be unique for its address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

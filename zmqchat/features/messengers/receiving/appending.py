@@ -1,7 +1,5 @@
 """Adds customers' messages, edits and deletions to their conversations, in an open transaction."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """Makes updates safe to store, whatever a service has sent."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re

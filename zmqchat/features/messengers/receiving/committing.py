@@ -1,7 +1,5 @@
 """Commits updates so that a bad one blocks no other, and notifies the cluster."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Sequence
 

@@ -4,8 +4,6 @@ All functions run in an open transaction. Locking an address puts its updates in
 they arrive at different nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Export, erasure and expiry of outside ids and of the backlog."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.json import decode

@@ -4,8 +4,6 @@ Each customer has a separate task, so a slow file delays only that customer's la
 While the disk is full, files stay with their provider, and their entries in the backlog.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

@@ -1,7 +1,5 @@
 """Describes an error of a messenger for the log, without its secrets."""
 
-from __future__ import annotations
-
 import traceback
 
 from zmqchat.features.messengers.interface.errors import MessengerError

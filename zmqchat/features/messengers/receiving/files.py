@@ -1,7 +1,5 @@
 """Turns a received file into an upload, or into a placeholder that says why it is missing."""
 
-from __future__ import annotations
-
 import mimetypes
 
 from zmqchat.errors import Refused

@@ -1,7 +1,5 @@
 """The route that a messenger's webhook calls."""
 
-from __future__ import annotations
-
 import logging
 
 from zmqchat.errors import ErrorCode, Refused

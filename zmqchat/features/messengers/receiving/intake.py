@@ -1,7 +1,5 @@
 """The entry point for the updates of all messengers, with a group commit per account."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import logging

@@ -1,7 +1,5 @@
 """What this part adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.messengers.receiving import hook_api
 from zmqchat.features.messengers.receiving.data import DATA
 from zmqchat.features.messengers.receiving.downloads import BacklogWorker

@@ -1,7 +1,5 @@
 """Polls each account whose lease this node holds."""
 
-from __future__ import annotations
-
 import secrets
 
 from zmqchat import backoff

@@ -1,7 +1,5 @@
 """The rows of received messages, and the backlog."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 

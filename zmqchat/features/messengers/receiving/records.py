@@ -1,7 +1,5 @@
 """The records of an update on its way into the database."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import msgspec

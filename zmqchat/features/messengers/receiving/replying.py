@@ -1,7 +1,5 @@
 """Decides which customers get a greeting or an away reply, in the transaction of their messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """The one transaction that stores the keys of updates, their effects and the read position."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """Makes the requests of one account at its pace, and interprets their errors."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

@@ -1,7 +1,5 @@
 """A messenger account as a `Channel`. Each attempt sends one part, under its own claim."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Finds the sent parts that differ from an edited or withdrawn answer."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from zmqchat.features.messengers.sending import pieces, sent_parts

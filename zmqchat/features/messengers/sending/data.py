@@ -3,8 +3,6 @@
 Retention deletes them with their messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from zmqchat.store.db.bulk import RowChange

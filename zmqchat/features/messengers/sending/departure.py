@@ -1,7 +1,5 @@
 """Decides which part of an answer leaves next, and stores it before and after its request."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 from typing import NamedTuple

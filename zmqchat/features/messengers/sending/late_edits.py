@@ -3,8 +3,6 @@
 They stay queued. Clearing the ``target`` of their events marks them as reported.
 """
 
-from __future__ import annotations
-
 from peewee import fn
 
 from zmqchat.features.messengers.accounts.registry import Messengers

@@ -1,7 +1,5 @@
 """Spaces the requests of one account; no I/O and no clock."""
 
-from __future__ import annotations
-
 from zmqchat.features.messengers.interface.parts import Pace
 
 MIN_HOLD_S = 0.1

@@ -1,7 +1,5 @@
 """Fits answers to a messenger's capabilities; no I/O and no clock."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The stored parts of answers. Writers must hold the lock of the conversation."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Applies what a messenger later reports about the parts of answers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 

@@ -3,8 +3,6 @@
 It is an agent's interim message, and is stored together with a snooze.
 """
 
-from __future__ import annotations
-
 from zmqchat.errors import NotApplicable
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX, FailureReason
 from zmqchat.store.cases import case_history, cases

@@ -1,7 +1,5 @@
 """REST API for a messenger's approved template."""
 
-from __future__ import annotations
-
 from zmqchat.errors import NotApplicable
 from zmqchat.features.messengers.sending import template
 from zmqchat.protocol.client_events import Message, Role

@@ -1,7 +1,5 @@
 """REST API for the state and the download of the model."""
 
-from __future__ import annotations
-
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.suggestions.model.manager import ModelManager
 from zmqchat.features.suggestions.model.states import ModelStatus

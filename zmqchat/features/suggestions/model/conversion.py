@@ -4,8 +4,6 @@ The word table, four fifths of the weights, is converted in slices and stays out
 that no process holds it as floats, or twice.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Downloads the published files from Hugging Face, or from the mirror in ``HF_ENDPOINT``."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from http import HTTPStatus

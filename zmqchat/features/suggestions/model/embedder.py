@@ -1,7 +1,5 @@
 """Runs the model, and calculations on its vectors, in one low-priority thread."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Sequence

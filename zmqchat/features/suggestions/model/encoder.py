@@ -1,7 +1,5 @@
 """Computes the vector of a text. Every call blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Which model is used, where it is stored, and which packages it needs."""
 
-from __future__ import annotations
-
 import importlib.util
 from pathlib import Path
 from typing import NamedTuple

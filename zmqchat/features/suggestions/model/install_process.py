@@ -3,8 +3,6 @@
 The child prints its progress in percent, one number per line. Any other line is an error.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

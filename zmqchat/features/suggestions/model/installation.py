@@ -1,7 +1,5 @@
 """Installs the model: gets the published files, checks their hashes, and converts them."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import hashlib

@@ -1,7 +1,5 @@
 """Downloads, loads and unloads a node's model as the settings require, and reports its state."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

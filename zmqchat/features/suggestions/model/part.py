@@ -1,7 +1,5 @@
 """What the model adds to a node."""
 
-from __future__ import annotations
-
 from zmqchat.features.record import Feature
 from zmqchat.features.suggestions.model import api
 from zmqchat.features.suggestions.model.embedder import Embedder

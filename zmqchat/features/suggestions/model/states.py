@@ -1,7 +1,5 @@
 """The model's state on each node, and the request to download it, as internal cluster values."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """A node's copy of the examples. It only selects candidates, which the database then confirms."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 

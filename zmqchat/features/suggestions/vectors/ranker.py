@@ -1,7 +1,5 @@
 """Ranks replies with the model. Every method may raise `ModelUnavailable`."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

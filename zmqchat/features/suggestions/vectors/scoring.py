@@ -1,7 +1,5 @@
 """Decides how well a reply fits a question. Check changes with ``scripts/suggestions quality``."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import numpy as np

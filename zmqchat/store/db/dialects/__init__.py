@@ -1,7 +1,5 @@
 """Database dialects: SQLite, and MySQL or MariaDB."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 from playhouse import db_url

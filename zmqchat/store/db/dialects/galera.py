@@ -8,8 +8,6 @@ the turn in between, the transaction fails as in a deadlock. Clocks affect only 
 Only Galera has the table. It is in no migration, since it guards them, and in no backup.
 """
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time
@@ -46,11 +44,11 @@ _CREATE_TABLE = """
     ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4
 """
 _SELECT_TURN = (
-    "SELECT number, member_id, name, previous_name, recent_changes, uses,"  # nosec B608 # noqa: S608
+    "SELECT number, member_id, name, previous_name, recent_changes, uses,"  # noqa: S608
     f" {_NOW_MS} - taken_at FROM galera_turn WHERE id = %s"
 )
 _TAKE_TURN = (
-    "UPDATE galera_turn SET number = number + 1, member_id = %s, previous_name = %s,"  # nosec B608 # noqa: S608
+    "UPDATE galera_turn SET number = number + 1, member_id = %s, previous_name = %s,"  # noqa: S608
     f" name = LEFT(@@wsrep_node_name, 255), recent_changes = %s, taken_at = {_NOW_MS}"
     " WHERE id IN %s AND number = %s"
 )

@@ -1,7 +1,5 @@
 """Detects network file systems, on which SQLite is unsafe."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

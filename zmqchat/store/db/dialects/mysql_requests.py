@@ -8,8 +8,6 @@ remaining writes would each commit by themselves.
 Only a node's writing connections share requests, since that would make an SQL injection worse.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 The driver would load the certificates for each one: without ``ssl_ca``, all those of the system.
 """
 
-from __future__ import annotations
-
 import functools
 import ssl
 from pathlib import Path

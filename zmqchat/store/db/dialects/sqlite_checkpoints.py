@@ -1,7 +1,5 @@
 """Checkpoints of SQLite's write-ahead log that keep messages from waiting for the write lock."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import time

@@ -1,7 +1,5 @@
 """Rescue copies: a node's data, saved after its SQLite files were replaced, moved or deleted."""
 
-from __future__ import annotations
-
 import contextlib
 import glob
 import logging

@@ -3,8 +3,6 @@
 Limiting only the first call would not do: any statement may open or delete a journal.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

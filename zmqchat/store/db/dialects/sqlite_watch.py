@@ -5,8 +5,6 @@ The files are compared by ``stat`` only: closing a descriptor would release the 
 Only ``-wal``, which SQLite never locks, is opened, for the rescue.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

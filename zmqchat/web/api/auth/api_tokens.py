@@ -1,7 +1,5 @@
 """REST API for creating, listing and revoking the tokens of programs."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

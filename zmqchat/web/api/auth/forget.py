@@ -1,7 +1,5 @@
 """Lets a customer end the access to a conversation."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

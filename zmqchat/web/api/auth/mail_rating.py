@@ -1,7 +1,5 @@
 """The rating that a customer gives through the thumbs in an e-mail."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

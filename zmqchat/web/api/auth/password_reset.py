@@ -4,8 +4,6 @@ The link contains a signed token that is tied to the account's password and e-ma
 requesting a link does not modify the account. Changing either invalidates all earlier links.
 """
 
-from __future__ import annotations
-
 import logging
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """REST API for signing in with a second factor, and for managing one's own factors."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused

@@ -4,8 +4,6 @@ An *identity* is a token for a customer who has no password: an anonymous visito
 embedding site. A *sign-in* is a login session of one browser; its id is the cookie's ``jti``.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Any
@@ -92,7 +90,7 @@ class AuthHandler(ApiHandler):
     @property
     def sign_ins(self) -> SignIns:
         sign_ins = self.services.access.sign_ins
-        assert sign_ins is not None  # nosec B101 # noqa: S101 - in open mode there are no such routes
+        assert sign_ins is not None  # noqa: S101 - in open mode there are no such routes
         return sign_ins
 
     def set_auth_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:

@@ -3,8 +3,6 @@
 The provider redirects the browser to the sign-in page, which posts the response here.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Unsubscribe links in e-mails. GET changes nothing, because mail scanners open every link."""
 
-from __future__ import annotations
-
 from urllib.parse import quote
 
 from tornado.web import stream_request_body

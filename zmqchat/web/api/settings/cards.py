@@ -3,8 +3,6 @@
 A card is identified by a ``section``, such as "site", and an ``item``, its id in that section.
 """
 
-from __future__ import annotations
-
 import secrets
 from typing import Annotated, Any, Literal
 

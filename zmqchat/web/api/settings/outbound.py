@@ -1,7 +1,5 @@
 """REST handlers that test e-mail and webhooks."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.errors import InvalidField

@@ -1,7 +1,5 @@
 """REST handler that reports the status of a site."""
 
-from __future__ import annotations
-
 import msgspec
 
 from zmqchat.config.site_hours import site_open_periods

@@ -4,8 +4,6 @@ A challenge is a signed token, so any node can verify the answer, and nothing is
 answer arrives. The token's `Purpose` states what the client has already proved.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

@@ -1,7 +1,5 @@
 """WebAuthn registration and authentication."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Time-based one-time passwords (RFC 6238), with the default parameters that all apps support."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 import secrets
@@ -35,7 +33,7 @@ def make_setup(user: str, host: str) -> TotpSetup:
 
 def generate(secret: bytes, step: int) -> bytes:
     """Return the code for a time step; ``secret`` is in Base32."""
-    algorithm = SHA1()  # nosec B303 # noqa: S303 - HMAC does not rely on collision resistance
+    algorithm = SHA1()  # noqa: S303 - HMAC does not rely on collision resistance
     return HOTP(base64.b32decode(secret), DIGITS, algorithm).generate(step)
 
 

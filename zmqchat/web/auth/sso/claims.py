@@ -1,7 +1,5 @@
 """Reads a user's details and groups from the provider's claims."""
 
-from __future__ import annotations
-
 from zmqchat.protocol.customer_profile import is_email
 from zmqchat.store.accounts.sso_accounts import ProviderUser
 from zmqchat.web.auth.sso.tokens import Claims

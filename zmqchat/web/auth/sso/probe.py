@@ -1,7 +1,5 @@
 """Tests the identity provider without a user, for the health check and for `zmqchat doctor`."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

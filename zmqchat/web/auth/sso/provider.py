@@ -1,7 +1,5 @@
 """OpenID Connect client: discovery, the authorization code flow with PKCE, and token refresh."""
 
-from __future__ import annotations
-
 import base64
 import math
 import secrets

@@ -3,8 +3,6 @@
 A *session* here is the user's session at the OpenID Connect provider, not a WebSocket.
 """
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

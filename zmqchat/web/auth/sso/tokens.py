@@ -1,7 +1,5 @@
 """Verifies the provider's ID tokens and logout tokens. Error messages never quote a token."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Any
 

@@ -1,7 +1,5 @@
 """Measures two nodes on SQLite after a tenth of the conversations, after all, and restarted."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

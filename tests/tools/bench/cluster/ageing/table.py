@@ -1,7 +1,5 @@
 """Compares the old cluster with the young and the restarted one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.tools.bench.cluster.ageing.run import OLD, RESTARTED, YOUNG

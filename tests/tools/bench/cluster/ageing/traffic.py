@@ -1,7 +1,5 @@
 """A bot that answers and closes every conversation, its visitors, and the desks that watch."""
 
-from __future__ import annotations
-
 import asyncio
 import collections
 import contextlib

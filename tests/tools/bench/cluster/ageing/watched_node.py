@@ -3,8 +3,6 @@
 The first argument is a JSON object with the constants of each module.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import itertools

@@ -1,7 +1,5 @@
 """Turns the records of ``crowd.mjs`` into figures."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Runs the storms, with the builds in turn."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

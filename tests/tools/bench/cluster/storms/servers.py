@@ -1,7 +1,5 @@
 """The nodes of a storm, and Caddy with their build's Caddyfile, without TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

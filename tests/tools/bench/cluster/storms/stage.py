@@ -1,7 +1,5 @@
 """One build's servers and people, with the default limits. Each desk shows one assigned chat."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

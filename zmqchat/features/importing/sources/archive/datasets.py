@@ -1,7 +1,5 @@
 """Which datasets are imported, and the records that only archives have."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Annotated, Any

@@ -1,7 +1,5 @@
 """Decodes the manifest and the lines of datasets."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterator

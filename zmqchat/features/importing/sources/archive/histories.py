@@ -1,7 +1,5 @@
 """Assembles each customer's history from the datasets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The lines of an archive in a temporary database, where they can be read by customer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any, Literal
 
@@ -29,7 +27,7 @@ class RecordIndex:
     def add(self, dataset: Dataset[Any], rows: Iterable[Row]) -> None:
         table, execute = f'"{dataset.name}"', self._connection.execute
         execute(f"CREATE TABLE {table} (line INTEGER PRIMARY KEY, name, position, value, json)")
-        insert = f"INSERT INTO {table} VALUES (?, ?, ?, ?, ?)"  # nosec B608 # noqa: S608
+        insert = f"INSERT INTO {table} VALUES (?, ?, ?, ?, ?)"  # noqa: S608
         if self._connection.executemany(insert, rows).rowcount > 0:
             execute(f'CREATE INDEX "{dataset.name} order" ON {table} (name, position)')
             self._filled.add(dataset)
@@ -95,5 +93,5 @@ class RecordIndex:
     ) -> Iterator[Any]:
         if dataset not in self._filled:
             return iter(())
-        query = f'SELECT {columns} FROM "{dataset.name}" {clause}'  # nosec B608 # noqa: S608
+        query = f'SELECT {columns} FROM "{dataset.name}" {clause}'  # noqa: S608
         return self._connection.execute(query, values)

@@ -1,7 +1,5 @@
 """The files of an archive: a ZIP file, which is never unpacked, or a folder."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import io

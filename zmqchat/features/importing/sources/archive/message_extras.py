@@ -1,7 +1,5 @@
 """Stores what belongs to new messages: earlier texts, delivery states, mails and reply routes."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable
 

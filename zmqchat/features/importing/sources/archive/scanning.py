@@ -1,7 +1,5 @@
 """Validates and indexes a whole archive, before anything is stored."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Stores what belongs to no single customer: links, records, and the pictures of replies."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 

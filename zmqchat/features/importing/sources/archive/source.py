@@ -1,7 +1,5 @@
 """An archive as the source of an import."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path

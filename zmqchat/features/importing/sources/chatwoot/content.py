@@ -1,7 +1,5 @@
 """Finds the text and the files of a Chatwoot message, in Markdown, e-mails and bots' cards."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from urllib.parse import unquote

@@ -1,7 +1,5 @@
 """Turns the messages of a Chatwoot conversation into messages, notes and ratings."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The fields that we read from Chatwoot's responses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Turns the parts of an Intercom conversation into messages, notes and a rating."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

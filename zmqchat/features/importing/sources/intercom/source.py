@@ -1,7 +1,5 @@
 """The requests to Intercom."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator

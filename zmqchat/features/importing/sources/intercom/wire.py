@@ -1,7 +1,5 @@
 """The fields that we read from Intercom's responses. Ids arrive as strings or as numbers."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any
 

@@ -1,7 +1,5 @@
 """Finds the mbox files in folders, and the mails in an mbox file."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

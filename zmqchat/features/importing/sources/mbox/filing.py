@@ -4,8 +4,6 @@ A mail becomes a message only for a customer who wrote or received it. What the 
 others about a customer's mail becomes notes.
 """
 
-from __future__ import annotations
-
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import rules, subjects
 from zmqchat.features.email.reading import relays

@@ -1,7 +1,5 @@
 """Recognises sent mail, drafts, spam and deleted mail by their folder, labels and flags."""
 
-from __future__ import annotations
-
 import csv
 import enum
 import re

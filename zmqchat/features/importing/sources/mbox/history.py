@@ -1,7 +1,5 @@
 """Turns the filed mails of one customer into the records of an import."""
 
-from __future__ import annotations
-
 import bisect
 from collections.abc import Iterator, Set
 from typing import NamedTuple

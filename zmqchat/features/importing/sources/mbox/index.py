@@ -1,7 +1,5 @@
 """The parsed mails of all files, without their attachments, in a temporary database."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
@@ -148,5 +146,5 @@ class MailIndex:
         return (row[0] for row in self._run(query, values))
 
     def _select_filings(self, where: str, *values: object) -> Iterator[Filing]:
-        query = f"SELECT * FROM filed WHERE {where} ORDER BY at, rowid"  # noqa: S608 # nosec B608
+        query = f"SELECT * FROM filed WHERE {where} ORDER BY at, rowid"  # noqa: S608
         return (Filing(*row) for row in self._run(query, values))

@@ -1,7 +1,5 @@
 """Stores what a received mail has beside its messages: its key, headers, quotes and reply route."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

@@ -1,7 +1,5 @@
 """The parser of incoming e-mail, with its separate process and limits, for blocking code."""
 
-from __future__ import annotations
-
 import asyncio
 
 from zmqchat.config import Config

@@ -1,7 +1,5 @@
 """Decides which addresses are the shop's, and which mailbox continues the conversations."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Sequence
 

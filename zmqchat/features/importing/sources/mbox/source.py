@@ -1,7 +1,5 @@
 """Reads mbox files as one mailbox. A mail with attachments is parsed again when they are stored."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Decides which threads of a customer wait for an answer after the import."""
 
-from __future__ import annotations
-
 import re
 
 from zmqchat.features.email.answers import imported

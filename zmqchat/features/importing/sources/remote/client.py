@@ -1,7 +1,5 @@
 """Reads JSON and attachments from a help desk. Only API requests carry the token."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

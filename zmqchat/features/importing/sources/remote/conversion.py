@@ -1,7 +1,5 @@
 """Builds the records that all help desks have in common."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime

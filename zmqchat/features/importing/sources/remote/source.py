@@ -1,7 +1,5 @@
 """Lists all conversations of a help desk, and then fetches them customer by customer."""
 
-from __future__ import annotations
-
 import abc
 import hashlib
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Blocking GET requests through the address check, with retries and waits for rate limits."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Coroutine, Mapping

@@ -1,7 +1,5 @@
 """Turns the rows of the tutorial's table into one history per customer."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import time
@@ -38,7 +36,7 @@ class TutorialSource(Source):
         *,
         table: str = "chat_msg",
         time_zone: str = "UTC",
-        password: str = "",  # nosec B107
+        password: str = "",
         desk: str = DESK,
     ) -> None:
         if not is_zone(time_zone):

@@ -1,7 +1,5 @@
 """Streams the rows of the tutorial's table from MySQL, MariaDB or SQLite. It never writes."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import sqlite3
@@ -13,7 +11,7 @@ from zmqchat.config import database_url
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.store.db.dialects.base import error_text
 
-PASSWORD_VARIABLE = "ZMQCHAT_IMPORT_PASSWORD"  # nosec B105 # noqa: S105 - a variable name
+PASSWORD_VARIABLE = "ZMQCHAT_IMPORT_PASSWORD"  # noqa: S105 - a variable name
 MAX_VALUE_CHARS = 100_000  # more than a message holds, so that loading reports the loss
 _MAX_SQLITE_VALUE_BYTES = 16 * 2**20
 _COLUMNS = ("sender", "receiver", "msg", "create_time")
@@ -110,7 +108,7 @@ def _make_query(name: str, columns: Collection[str]) -> str:
         raise BadImport(f"no column {', '.join(missing)}; found {', '.join(columns)}", file=name)
     chosen = ("id" if "id" in columns else "NULL", *_COLUMNS)
     values = ", ".join(f"SUBSTR({column}, 1, {MAX_VALUE_CHARS})" for column in chosen)
-    return f"SELECT {values} FROM `{name}`"  # noqa: S608 # nosec B608
+    return f"SELECT {values} FROM `{name}`"  # noqa: S608
 
 
 def _read_rows(cursor: Iterable[Any], file: str, *errors: type[Exception]) -> Iterator[TutorialRow]:

@@ -1,7 +1,5 @@
 """Reads ``create_time``, whose column type the tutorial leaves open."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, tzinfo
 
