@@ -63,6 +63,8 @@ def test_only_the_shops_group_counts(group, is_own):
         (through(name="Ann Lee über Hilfe", Reply_To=f"{TOM}, {AUTHOR}"), ANN),
         (through(name="ann--- via Support", Reply_To=GROUP, Cc=f"{TOM}, {ANN}"), ANN),
         (through(Reply_To=AUTHOR, Cc=f"Ann Lee <{TOM}>"), ANN),
+        (through(Reply_To="team@agency.example", Cc=AUTHOR), ANN),
+        (through(Reply_To=AUTHOR, X_Mailman_Version="2.1.39", X_Original_From=TOM), ANN),
         (through(Reply_To=GROUP, Cc=TOM), GROUP),
         (through(name="Ann Lee", Reply_To=AUTHOR), GROUP),  # a form
         (through(name="Shop", X_Original_Sender="desk@shop.example"), GROUP),
@@ -77,6 +79,17 @@ def test_where_the_author_is_found(headers, sender):
 )
 def test_only_a_result_that_the_group_cannot_cause_counts(sender, dmarc):
     assert parse(through() | verified(sender)).sender_check.dmarc == dmarc
+
+
+def test_an_outsider_cannot_appoint_a_group():
+    forged = {"X_Google_Group_Id": "1", "Delivered_To": "x@evil.example", "X_Original_From": AUTHOR}
+    assert parse(through("g@evil.example", **forged)).sender.address == "g@evil.example"
+
+
+def test_a_failed_check_of_the_group_counts_for_the_author():
+    headers = through(X_Original_From=AUTHOR)
+    parsed = parse({name: text.replace("=pass", "=fail") for name, text in headers.items()})
+    assert (parsed.sender.address, parsed.sender_check.dmarc) == (ANN, "fail")
 
 
 @each_way

@@ -56,13 +56,15 @@ class OwnGroups(msgspec.Struct, frozen=True):
 
     addresses: frozenset[str] = frozenset()
     domains: frozenset[str] = frozenset()
+    # Whether a Google group in the domain of Delivered-To counts too. A sender can add that header.
+    by_delivery: bool = False
 
     def __contains__(self, address: str) -> bool:
         domain = f".{address.rpartition('@')[2]}"
         return address in self.addresses or any(domain.endswith(f".{one}") for one in self.domains)
 
 
-NO_GROUPS = OwnGroups()
+NO_GROUPS = OwnGroups(by_delivery=True)
 
 
 class MailFile(msgspec.Struct, frozen=True):

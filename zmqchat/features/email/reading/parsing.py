@@ -155,8 +155,6 @@ def _read_headers(root: Part, identity: str) -> Mail:
     delivered = (
         root.decode(value) for key, value in root.headers if key.lower() in _DELIVERY_HEADERS
     )
-    # With several senders, or behind a group, the server may have checked another address.
-    checked = senders[0].address if len(senders) == 1 and author == root.get("from") else ""
     thread_index = "".join(root.get("thread-index").split())
     subject, former = (
         _read_subject(root, decode)[: limits.MAX_SUBJECT_CHARS]
@@ -176,12 +174,17 @@ def _read_headers(root: Part, identity: str) -> Mail:
         in_reply_to=headers.read_ids(root.get("in-reply-to")),
         references=headers.read_ids(" ".join(root.get_all("references"))),
         thread_index=thread_index if _THREAD_INDEX.fullmatch(thread_index) else "",
-        sender_check=_read_check(root, checked),
+        sender_check=_read_check(root),
     )
 
 
-def _read_check(root: Part, sender: str) -> SenderCheck | None:
-    check = find_sender_check(root, sender)
+def _read_check(root: Part) -> SenderCheck | None:
+    """Read the result for the visible From. Behind a group, only a failure is the author's."""
+    shown = ",".join(root.get_all("from"))
+    senders = headers.read_addresses(shown)
+    # With several senders, the server may have checked another address.
+    is_single = len(senders) == 1 and shown == root.get("from")
+    check = find_sender_check(root, senders[0].address if is_single else "")
     if check and check.dmarc == "pass" and relays.may_be_signed_by_group(root):
         return replace(check, dmarc="")
     return check

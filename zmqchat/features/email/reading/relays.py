@@ -117,15 +117,13 @@ def looks_like_form(mail: Part, subject: str, body: str, *, is_marked: bool) -> 
 
 
 def find_own_group(mail: Part, groups: OwnGroups) -> str:
-    """Return the address of the shop's group or list that passed the mail on, or "".
-
-    A Google group in the domain of Delivered-To counts too: an import may not know the mailbox.
-    """
+    """Return the address of the shop's group or list that passed the mail on, or ""."""
     posting = re.search(r"<mailto:([^<>?]{1,254})", mail.get("list-post"))
     group = read_address(posting[1] if posting else mail.get("x-beenthere"))
     members = map(read_address, mail.get_all("delivered-to"))
     has_member = any(one != group and _share_domain(one, group) for one in members)
-    return group if group in groups or (has_member and mail.has("x-google-group-id")) else ""
+    is_delivered = groups.by_delivery and has_member and mail.has("x-google-group-id")
+    return group if group in groups or is_delivered else ""
 
 
 def may_be_signed_by_group(mail: Part) -> bool:
@@ -145,7 +143,9 @@ def read_author(mail: Part) -> str:
     shown = ",".join(mail.get_all("from"))
     if not mail.own_group or read_address(shown) != mail.own_group:
         return shown
-    if read_address(original := mail.get("x-original-from")):
+    # Mailman writes no X-Original header, but passes on one that the poster wrote.
+    is_mailman = mail.has("x-mailman-version")
+    if not is_mailman and read_address(original := mail.get("x-original-from")):
         return original
     name = read_addresses(shown)[0].name
     if moved := _find_moved_author(mail, name):
@@ -153,21 +153,21 @@ def read_author(mail: Part) -> str:
         return f'"{escaped}" <{moved.address}>'
     # Without "via", the shop wrote from the group's address, and this names only its account.
     sender = mail.get("x-original-sender")
-    return sender if _VIA in name and read_address(sender) else shown
+    return sender if _VIA in name and not is_mailman and read_address(sender) else shown
 
 
 def _find_moved_author(mail: Part, shown_name: str) -> MailAddress | None:
-    """Find the author whom Mailman has appended to Reply-To, or to Cc if replies go to the list.
+    """Find the author whom Mailman has appended to Reply-To, or to Cc if replies go elsewhere.
 
     From then has her name or local part, followed by the list's name in the list's language.
     """
     reply_to = read_addresses(mail.get("reply-to"))
     people = [one for one in reply_to if one.address != mail.own_group]
+    copies = read_addresses(",".join(mail.get_all("cc")))
     is_to_list = len(people) < len(reply_to)
-    copies = read_addresses(",".join(mail.get_all("cc"))) if is_to_list else ()
-    named = [one for one in (*people, *copies) if _is_named(one, shown_name)]
-    if named:
-        return max(reversed(named), key=lambda one: len(one.name))
+    for candidates in [(*people, *copies)] if is_to_list else [tuple(people), copies]:
+        if named := [one for one in candidates if _is_named(one, shown_name)]:
+            return max(reversed(named), key=lambda one: len(one.name))
     return people[0] if len(reply_to) == len(people) == 1 and _VIA in shown_name else None
 
 

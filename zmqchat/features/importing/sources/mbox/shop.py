@@ -44,7 +44,8 @@ def _parse_address(text: str) -> str:
 def find_groups(config: Config, given: Sequence[str]) -> OwnGroups:
     """Return where the shop's groups are, as far as that is known before any mail is read."""
     configured = (one for box in config.mailboxes for one in (box.address, *box.aliases))
-    return OwnAddresses((*given, *configured, config.mail.sender or "")).to_groups()
+    groups = OwnAddresses((*given, *configured, config.mail.sender or "")).to_groups()
+    return OwnGroups(groups.addresses, groups.domains, by_delivery=True)
 
 
 class MailboxOwner:
