@@ -80,6 +80,7 @@ def test_the_language_decides_a_short_text(text, codec, language):
         ("Dobrý den, zboží ještě nepřišlo, děkuji.", "cp1250"),
         ("Dobrý den, zboží ještě nepřišlo, děkuji.", "iso8859-2"),
         ("It costs £5, I paid £50.", "cp1252"),
+        ("I ordered 2m³ of gravel at £45, and ¼ and ¾ inch fittings.", "cp1252"),
         ("It\u2019s “£5” \u2013 or €6…", "cp1252"),
         ("Très élevé, à côté, où ça?", "cp1252"),
     ],

@@ -33,6 +33,7 @@ _DOMAINS |= {"pl": "cz"}  # for "pl", the detector expects ISO-8859-2 rather tha
 # Iceland's is left out: without it, Icelandic is sometimes misread.
 _WESTERN = re.compile("bn|ca|da|de|ee|es|fi|fr|ga|gl|hi|id|it|mt|nb|nl|nn|no|pt|sv|uk")
 _LETTERS = [byte for byte in range(128, 256) if bytes([byte]).decode("cp1250", "ignore").isalpha()]
+_PRICE_SIGNS = "£¥¼¾".encode("cp1252")  # rare letters in Polish, but common in prices and sizes
 _MIN_LETTERS = 4  # different ones; with fewer, or with signs such as €, Western texts are misread
 _NOT_IN_SHEETS = frozenset(f"iso-8859-{number}" for number in (2, 4, 5, 6, 7, 8, 13))
 
@@ -44,7 +45,8 @@ def detect_codec(data: bytes, language: str = "", *, is_sheet: bool = False) -> 
     tag = re.match(r"zh-(hant|hk|tw)|[a-z]{2}\b", language.lower())
     # English is what an import has unless another language is chosen, so there it is no hint.
     domain = _DOMAINS.get(tag[0], tag[0]) if tag and not (is_sheet and tag[0] == "en") else None
-    if _WESTERN.fullmatch(domain or "") and sum(byte in data for byte in _LETTERS) >= _MIN_LETTERS:
+    letters = sum(byte in data for byte in _LETTERS if byte not in _PRICE_SIGNS)
+    if _WESTERN.fullmatch(domain or "") and letters >= _MIN_LETTERS:
         domain = None  # the text is evidence enough
     excluded = frozenset({"replacement", *(_NOT_IN_SHEETS if is_sheet else ())})
     return detect(data, Detection(tld=domain, excluded=excluded)).codec or "utf-8"
