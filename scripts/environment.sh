@@ -94,7 +94,7 @@ pip_install() {
 # run_module MODULE [ARGUMENT...]: run a Python module in .venv, with the extra that it needs.
 run_module() {
     case $1 in
-    mkdocs) make_venv docs ;;
+    zensical) make_venv docs ;;
     scripts.reference) make_venv ;;
     *) make_venv dev ;;
     esac

@@ -1,6 +1,6 @@
 """Links and references to the manual lead to a file and a heading that exist.
 
-`scripts/docs` checks the same pages as a website.
+test_site.py checks the same pages as a website.
 """
 
 import re
@@ -9,7 +9,7 @@ from functools import cache
 
 import pytest
 
-from scripts.github_markdown import Document, resolve
+from tests.support.github_markdown import Document, resolve
 from tests.support.processes import ROOT
 
 INDEX = ROOT / "docs/README.md"
@@ -59,7 +59,7 @@ def test_references_in_source_and_examples():
 def test_index_lists_every_page():
     listed = {target[0] for link in read(INDEX).links if (target := resolve(INDEX, link))}
     missing = [str(page.relative_to(ROOT)) for page in set(MANUAL) - listed - {INDEX}]
-    assert not missing, "list these in docs/README.md and mkdocs.yml"
+    assert not missing, "list these in docs/README.md"
 
 
 def test_no_page_has_a_mermaid_diagram():

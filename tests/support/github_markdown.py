@@ -15,15 +15,14 @@ _PARSER = MarkdownIt("commonmark").enable("table")
 class Anchors(list[str]):
     """The anchors of one page's headings."""
 
-    def add(self, heading: str, separator: str = "-") -> str:
-        """Add and return an anchor: lower case, without punctuation, numbered if it repeats."""
-        anchor = base = re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", separator)
+    def add(self, heading: str) -> None:
+        """Add an anchor: lower case, without punctuation, numbered if it repeats."""
+        anchor = base = re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
         repeats = 0
         while anchor in self:
             repeats += 1
             anchor = f"{base}-{repeats}"
         self.append(anchor)
-        return anchor
 
 
 class Document(HTMLParser):
