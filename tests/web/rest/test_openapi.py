@@ -60,7 +60,7 @@ def test_generated_types_accept_the_manuals_requests(tmp_path):
     (tmp_path / "requests.ts").write_text("\n".join(lines))
     for command in (
         (tools / "openapi-typescript", openapi.FILE, "--output", "api.d.ts"),
-        (tools / "tsc", "--strict", "--noEmit", "--skipLibCheck", "--lib", "es5", "requests.ts"),
+        (tools / "tsc", "--strict", "--noEmit", "--skipLibCheck", "requests.ts"),
     ):
         result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
         assert result.returncode == 0, result.stdout + result.stderr

@@ -185,7 +185,7 @@ export class ContactForm {
       showFields(question, this.#canRename, !this.#isForNameOnly);
     }
     this.#form.hidden = !(this.#isOpenedByUser || shouldAsk);
-    this.#name.required = !this.#name.hidden && (this.#isRequired || this.#email.hidden);
+    this.#name.required = !this.#name.hidden && (this.#isRequired || !!this.#email.hidden);
     this.#email.required = !this.#email.hidden && (this.#isRequired || this.#isOnlyEmailAsked);
   }
 

@@ -135,7 +135,7 @@ function addLauncher() {
   shadow.append(byId("launcher", HTMLTemplateElement).content);
   document.body.append(launcherHost);
   const button = /** @type {HTMLElement} */ (shadow.querySelector("button"));
-  button.addEventListener("click", () => setOpen(card.hidden));
+  button.addEventListener("click", () => setOpen(!!card.hidden));
   return button;
 }
 

@@ -41,7 +41,7 @@ export async function activateFilters(account, params, onChanged) {
     applyPeriod();
     apply();
   });
-  filterButton.addEventListener("click", () => showMenus(menuRow.hidden));
+  filterButton.addEventListener("click", () => showMenus(!!menuRow.hidden));
   showMenus(hasActiveFilter());
   const invalidDate = restorePeriod(params);
   apply();

@@ -15,7 +15,7 @@ export function activatePreferencesMenu() {
   addLanguages();
   renderChoices();
   watchLanguage(renderChoices);
-  button.addEventListener("click", () => setOpen(panel.hidden));
+  button.addEventListener("click", () => setOpen(!!panel.hidden));
   document.addEventListener("pointerdown", ({ target }) => {
     const isInside = target instanceof Node && (panel.contains(target) || button.contains(target));
     if (!isInside) setOpen(false);
