@@ -5,7 +5,7 @@ import logging
 import sys
 import time
 from collections.abc import Callable
-from typing import NamedTuple, TextIO
+from typing import NamedTuple, TextIO, override
 
 REPEAT_INTERVAL_S = 60.0
 MAX_TRACKED_WARNINGS = 1000
@@ -19,6 +19,7 @@ class _MaskingFormatter(logging.Formatter):
 
     mask: Callable[[str], str] = str
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         return self.mask(super().format(record))
 
@@ -26,9 +27,11 @@ class _MaskingFormatter(logging.Formatter):
 class _Formatter(_MaskingFormatter):
     """Escapes control characters in untrusted input. Tracebacks keep their line breaks."""
 
-    def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - an override
+    @override
+    def formatMessage(self, record: logging.LogRecord) -> str:
         return _escape(super().formatMessage(record))
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         # Indent continuation lines, so that exception text cannot imitate a log line.
         return "\n  ".join(map(_escape, super().format(record).split("\n")))
@@ -69,6 +72,7 @@ class _JsonFormatter(_MaskingFormatter):
         super().__init__("%(message)s")  # the base class appends any traceback
         self._node = node
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         return format_json_line(
             self._node,

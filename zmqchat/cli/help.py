@@ -1,5 +1,7 @@
 """The grouped list of commands in `zmqchat --help`, and `zmqchat help`."""
 
+from typing import override
+
 import click
 
 from zmqchat.cli.suggestions import SuggestingGroup
@@ -26,6 +28,7 @@ SECTIONS = {
 class SectionedGroup(SuggestingGroup):
     """Lists its commands by `SECTIONS`."""
 
+    @override
     def format_commands(self, _: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, self.commands))
         limit = formatter.width - width - 4  # the indentation, and the gap between the columns

@@ -1,7 +1,7 @@
 """Suggests commands and options by their meaning, where their spelling would mislead."""
 
 import difflib
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -23,6 +23,7 @@ _OPTIONS = dict.fromkeys(("--port", "--host", "--bind", "--listen", "--address")
 class SuggestingGroup(click.Group):
     """The root group. It also corrects the suggestions for the options of all its commands."""
 
+    @override
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
@@ -44,6 +45,7 @@ class SuggestingGroup(click.Group):
         visible = [other for other, command in self.commands.items() if not command.hidden]
         return in_groups or difflib.get_close_matches(name, visible)
 
+    @override
     def invoke(self, ctx: click.Context) -> Any:
         try:
             return super().invoke(ctx)

@@ -8,7 +8,7 @@ import dataclasses
 import re
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import yaml
 
@@ -92,6 +92,7 @@ class _Loader(yaml.SafeLoader):
         self._depth = self._deepest = self._values = self._chars = 0
         self._anchor_sizes: dict[str, _Size] = {}
 
+    @override
     def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
         """Build a node. An alias counts as a copy, since later steps treat it as one."""
         event = self.peek_event()  # type: ignore[no-untyped-call]
@@ -125,6 +126,7 @@ class _Loader(yaml.SafeLoader):
         if self._chars > self._max_chars:
             raise _error(f"more than {self._max_chars:,} characters, counting aliases", mark)
 
+    @override
     def construct_object(self, node: yaml.Node, deep: bool = False) -> Any:
         if not isinstance(node, yaml.ScalarNode):
             return super().construct_object(node, deep)
@@ -144,6 +146,7 @@ class _Loader(yaml.SafeLoader):
         except ValueError, LookupError, AttributeError:  # such as the date 2024-13-32
             return text
 
+    @override
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
         """Build a mapping; the plain loader would silently keep the last duplicate key."""
         lines: dict[str, int] = {}

@@ -10,7 +10,7 @@ import asyncio
 import functools
 import io
 import weakref
-from typing import Any, cast
+from typing import Any, cast, override
 
 import aiohttp
 from aiohttp.client_proto import ResponseHandler
@@ -43,6 +43,7 @@ class Connector(aiohttp.TCPConnector):
         self._factory = functools.partial(handler, asyncio.get_running_loop())
         self._used = weakref.WeakSet[ResponseHandler]()
 
+    @override
     async def connect(self, req: aiohttp.ClientRequest, *args: Any, **options: Any) -> Connection:
         attempt = cast("Attempt", req.body)
         connection = await super().connect(req, *args, **options)

@@ -11,7 +11,7 @@ import io
 import socket
 import string
 import zlib
-from typing import Any
+from typing import Any, override
 from urllib.parse import quote, urlsplit
 
 import aiohttp
@@ -47,6 +47,7 @@ class _Guard(AbstractResolver):
         self._internal = internal
         self._resolver = CheckedResolver(internal=internal)
 
+    @override
     async def resolve(self, host: str, port: int = 0, family: int = 0) -> list[ResolveResult]:
         return [
             ResolveResult(hostname=host, host=ip, port=its_port, family=family, proto=0, flags=0)
@@ -59,6 +60,7 @@ class _Guard(AbstractResolver):
             raise NotPublicError(ip)
         return socket.socket(family, kind, protocol)
 
+    @override
     async def close(self) -> None:
         self._resolver.close()
 

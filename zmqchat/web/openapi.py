@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Mapping
 from http import HTTPStatus
-from typing import Any
+from typing import Any, override
 
 import msgspec
 from msgspec import UNSET, UnsetType
@@ -250,10 +250,12 @@ def render(routes: Routes) -> str:
 class OpenApiHandler(FileHandler):
     """``/openapi.json``: built on the first request, and readable by every origin."""
 
+    @override
     def initialize(self, routes: Routes, building: asyncio.Lock) -> None:
         self._routes = routes
         self._building = building
 
+    @override
     async def get(self) -> None:
         async with self._building:  # anybody may ask, so this takes at most one thread
             body = (await asyncio.to_thread(render, self._routes)).encode()

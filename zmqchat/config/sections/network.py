@@ -1,6 +1,6 @@
 """The sections of nodes.yaml about nodes and their connections; see `schema`."""
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, override
 
 import msgspec
 from msgspec import Meta
@@ -45,6 +45,7 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " nodes.yaml.",
     ] = None
 
+    @override
     def __repr__(self) -> str:
         """Omit the keys, because the repr appears in logs and error messages."""
         summary = f"{len(self.keys)} keys" if self.keys else "no keys"

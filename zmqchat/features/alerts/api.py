@@ -1,5 +1,7 @@
 """REST API for the state of alerts: who is on duty, and who wrote outside the opening hours."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.features.alerts import job
@@ -45,6 +47,7 @@ class AfterHoursCustomers(msgspec.Struct):
 class DutyHandler(ApiHandler):
     """The agents on duty."""
 
+    @override
     @operation("/api/alerts/duty", Right.AGENT, "List who is on duty", response=DutyList)
     async def get(self) -> None:
         config, now_ms = self.services.config, self.services.clock.now_ms()
@@ -72,6 +75,7 @@ class DutyHandler(ApiHandler):
 class AfterHoursHandler(ApiHandler):
     """The customers who wrote while the desk was closed."""
 
+    @override
     @operation(
         "/api/alerts/closed",
         Right.AGENT,
@@ -89,6 +93,7 @@ class AfterHoursHandler(ApiHandler):
 class GroupChatTestHandler(ApiHandler):
     """Tests a group chat."""
 
+    @override
     @operation(
         "/api/group-chats/{item}/test",
         Right.ADMIN,

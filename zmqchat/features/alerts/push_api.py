@@ -1,6 +1,6 @@
 """REST API for the push subscriptions of a team member's devices."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -40,6 +40,7 @@ class NewSubscription(msgspec.Struct):
 class PushKeyHandler(ApiHandler):
     """The key that browsers subscribe with."""
 
+    @override
     @operation(
         "/api/push/key",
         Right.AGENT,
@@ -54,6 +55,7 @@ class PushKeyHandler(ApiHandler):
 class PushSubscribeHandler(AuthHandler):
     """Stores the subscription of the caller's device."""
 
+    @override
     @operation(
         "/api/push/subscribe",
         Right.AGENT,
@@ -75,6 +77,7 @@ class PushSubscribeHandler(AuthHandler):
 class PushUnsubscribeHandler(ApiHandler):
     """Removes the subscription of the caller's device."""
 
+    @override
     @operation(
         "/api/push/unsubscribe",
         Right.AGENT,
@@ -90,6 +93,7 @@ class PushUnsubscribeHandler(ApiHandler):
 class PushTestHandler(ApiHandler):
     """Tests one of the caller's devices."""
 
+    @override
     @operation(
         "/api/me/devices/{id}/test",
         Right.AGENT,

@@ -1,5 +1,7 @@
 """REST API for announcements."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.features.announcements.broadcast import Announcements
@@ -20,6 +22,7 @@ class NewAnnouncement(msgspec.Struct):
 class AnnouncementsHandler(ApiHandler):
     """Announcements."""
 
+    @override
     @operation(
         "/api/announcements",
         Right.ADMIN,

@@ -1,6 +1,6 @@
 """The operations with which a bridge passes on what its customers do."""
 
-from typing import Any
+from typing import Any, override
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.api_channel import updates
@@ -81,6 +81,7 @@ class BridgeMessageHandler(BridgeHandler):
     def max_body_bytes(self) -> int:
         return MAX_MESSAGE_BODY_BYTES + self.services.config.limits.file_bytes * 4 // 3
 
+    @override
     @operation(
         "/api/messengers/{messenger}/messages",
         Right.ANYBODY,
@@ -108,6 +109,7 @@ class BridgeEditHandler(BridgeHandler):
     def max_body_bytes(self) -> int:
         return MAX_MESSAGE_BODY_BYTES
 
+    @override
     @operation(
         "/api/messengers/{messenger}/edits",
         Right.ANYBODY,
@@ -126,6 +128,7 @@ class BridgeEditHandler(BridgeHandler):
 class BridgeDeliveryHandler(BridgeHandler):
     """Receives the state of an answer."""
 
+    @override
     @operation(
         "/api/messengers/{messenger}/deliveries",
         Right.ANYBODY,
@@ -143,6 +146,7 @@ class BridgeDeliveryHandler(BridgeHandler):
 class BridgeBlockHandler(BridgeHandler):
     """Receives a customer's block."""
 
+    @override
     @operation(
         "/api/messengers/{messenger}/blocks",
         Right.ANYBODY,

@@ -1,7 +1,7 @@
 """REST API for the current workload of each agent."""
 
 import collections
-from typing import Annotated, Literal
+from typing import Annotated, Literal, override
 
 import msgspec
 
@@ -63,6 +63,7 @@ class ShareOutResult(msgspec.Struct, rename="camel"):
 class WorkloadHandler(ApiHandler):
     """Agent workload."""
 
+    @override
     @operation(
         "/api/workload",
         Right.AGENT,
@@ -100,6 +101,7 @@ class WorkloadHandler(ApiHandler):
 class ShareOutHandler(ApiHandler):
     """Bulk assignment."""
 
+    @override
     @operation(
         "/api/workload/share-out",
         Right.LEAD,

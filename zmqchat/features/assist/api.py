@@ -1,6 +1,7 @@
 """REST API for translations, drafts and summaries. Closing a request cancels it."""
 
 from collections.abc import Awaitable, Callable
+from typing import override
 
 import msgspec
 
@@ -76,6 +77,7 @@ class _ActionHandler(CancellingHandler):
 class MessageTranslationHandler(_ActionHandler):
     """The translation of a stored message."""
 
+    @override
     @operation(
         "/api/conversations/{user}/assist/translation",
         Right.AGENT,
@@ -99,6 +101,7 @@ class MessageTranslationHandler(_ActionHandler):
 class AnswerTranslationHandler(_ActionHandler):
     """The translation of an unsent answer."""
 
+    @override
     @operation(
         "/api/conversations/{user}/assist/answer",
         Right.AGENT,
@@ -127,6 +130,7 @@ class AnswerTranslationHandler(_ActionHandler):
 class AnswerDraftHandler(_ActionHandler):
     """The draft of an answer."""
 
+    @override
     @operation(
         "/api/conversations/{user}/assist/draft",
         Right.AGENT,
@@ -156,6 +160,7 @@ class AnswerDraftHandler(_ActionHandler):
 class TopicSummaryHandler(_ActionHandler):
     """The summary of a conversation."""
 
+    @override
     @operation(
         "/api/conversations/{user}/assist/summary",
         Right.AGENT,
@@ -178,6 +183,7 @@ class TopicSummaryHandler(_ActionHandler):
 class TextTranslationHandler(_ActionHandler):
     """The translation of a text outside a conversation."""
 
+    @override
     @operation(
         "/api/assist/translation",
         Right.AGENT,

@@ -1,5 +1,7 @@
 """REST handlers for the settings card of the language model."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.features.assist import queries
@@ -21,6 +23,7 @@ class AssistStatus(msgspec.Struct, rename="camel"):
 class AssistTestHandler(CancellingHandler):
     """Tests the language model."""
 
+    @override
     @operation("/api/assist/test", Right.ADMIN, "Test the language model", response=EndpointProfile)
     async def post(self) -> None:
         """Sends up to 16,000 tokens of filler. The first use of an untested model does so too.
@@ -34,6 +37,7 @@ class AssistTestHandler(CancellingHandler):
 class AssistStatusHandler(ApiHandler):
     """The stored test result and the usage."""
 
+    @override
     @operation(
         "/api/assist/status",
         Right.ADMIN,

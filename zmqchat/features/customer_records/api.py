@@ -1,5 +1,7 @@
 """REST API for the note, and this feature's part of the core's routes for customer details."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -23,6 +25,7 @@ class CustomerNoteChange(msgspec.Struct, rename="camel", forbid_unknown_fields=T
 class CustomerNoteHandler(ApiHandler):
     """The team's lasting note about a customer."""
 
+    @override
     @operation(
         "/api/customers/{user}/note",
         Right.AGENT,

@@ -1,7 +1,7 @@
 """REST API for exports: one conversation, or all data."""
 
 from collections.abc import Collection
-from typing import Literal
+from typing import Literal, override
 from zoneinfo import ZoneInfo
 
 from zmqchat.config.opening_hours import is_zone
@@ -27,6 +27,7 @@ _MEDIA_TYPES = {"txt": "text/plain", "html": "text/html", "json": "application/j
 class TranscriptHandler(AttachmentHandler, CancellingHandler):
     """A conversation as a file."""
 
+    @override
     @operation(
         "/api/conversations/{user}/transcript",
         Right.AGENT,
@@ -81,6 +82,7 @@ class TranscriptHandler(AttachmentHandler, CancellingHandler):
 class ExportHandler(AttachmentHandler):
     """All data as an archive."""
 
+    @override
     @operation(
         "/api/export",
         Right.ADMIN,

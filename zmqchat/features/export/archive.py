@@ -7,7 +7,7 @@ import time
 import zipfile
 from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import PurePath
-from typing import IO
+from typing import IO, override
 
 import msgspec
 
@@ -40,6 +40,7 @@ def member_path(file_id: str, name: str) -> str:
 class _Pipe(io.BytesIO):
     """A buffer whose `tell` fails, so that `zipfile` writes sequentially and never seeks."""
 
+    @override
     def tell(self) -> int:
         raise io.UnsupportedOperation
 

@@ -1,6 +1,6 @@
 """The public REST operations with which the chat lists, finds and shows articles."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -54,6 +54,7 @@ class _PublicArticlesHandler(ApiHandler):
 class ArticlesHandler(_PublicArticlesHandler):
     """The articles of a site."""
 
+    @override
     @operation(
         "/api/articles",
         Right.ANYBODY,
@@ -84,6 +85,7 @@ class ArticlesHandler(_PublicArticlesHandler):
 class ArticleHandler(_PublicArticlesHandler):
     """One article of a site."""
 
+    @override
     @operation(
         "/api/articles/{slug}",
         Right.ANYBODY,

@@ -5,7 +5,7 @@ import base64
 import gzip
 import hashlib
 from collections.abc import Callable, Collection
-from typing import NoReturn
+from typing import NoReturn, override
 
 from tornado.web import Finish
 
@@ -128,6 +128,7 @@ def _policy(view: HelpView) -> str:
 class HelpEntryHandler(_HelpHandler):
     """``/help?site=&lang=&article=`` and ``/help/SITE``: redirect to the reader's language."""
 
+    @override
     async def get(self, site: str | None) -> None:
         slug = self.get_query_argument("article", "")
         site = site or self.get_query_argument("site", "") or addresses.UNNAMED
@@ -144,6 +145,7 @@ class HelpEntryHandler(_HelpHandler):
 class HelpHomeHandler(_HelpHandler):
     """The sections, or the results for ``q``."""
 
+    @override
     async def get(self, site: str, language: str) -> None:
         view = await self._open(site, language)
         if query := self.get_query_argument("q", ""):
@@ -157,6 +159,7 @@ class HelpHomeHandler(_HelpHandler):
 class HelpSectionHandler(_HelpHandler):
     """All titles of a section."""
 
+    @override
     async def get(self, site: str, language: str, key: str) -> None:
         view = await self._open(site, language)
         if key in view.centre.by_section:
@@ -168,6 +171,7 @@ class HelpSectionHandler(_HelpHandler):
 class HelpArticleHandler(_HelpHandler):
     """An article, in another language if it lacks this one."""
 
+    @override
     async def get(self, site: str, language: str, slug: str) -> None:
         view = await self._open(site, language, slug)
         if (article := view.centre.by_slug.get(slug)) is None:
@@ -181,6 +185,7 @@ class HelpArticleHandler(_HelpHandler):
 class SitemapHandler(_HelpHandler):
     """The sitemap of one site."""
 
+    @override
     async def get(self, site: str) -> None:
         centre, origin = await self._find_centre(site), self._origin
         if (path := addresses.sitemap_path(centre.site.name)) != addresses.sitemap_path(site):
@@ -192,6 +197,7 @@ class SitemapHandler(_HelpHandler):
 class RobotsHandler(_HelpHandler):
     """Names the sitemaps, and restricts nothing."""
 
+    @override
     async def get(self) -> None:
         if not (sites := await self._centres.sites_with_articles(self.services.config)):
             await self._not_found()

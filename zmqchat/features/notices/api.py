@@ -6,7 +6,7 @@ short transaction, so that chats pass between them.
 """
 
 from collections.abc import Sequence
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 from msgspec.structs import replace
@@ -85,6 +85,7 @@ class NoticeHandler(ApiHandler):
 class NoticePreviewHandler(NoticeHandler):
     """Shows who would get a notice."""
 
+    @override
     @operation(
         "/api/notices/preview",
         Right.AGENT,
@@ -105,6 +106,7 @@ class NoticePreviewHandler(NoticeHandler):
 class NoticesHandler(NoticeHandler):
     """Sends a notice."""
 
+    @override
     @operation(
         "/api/notices",
         Right.AGENT,

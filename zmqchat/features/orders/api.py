@@ -1,7 +1,7 @@
 """REST API for a customer's orders."""
 
 from collections.abc import Sequence
-from typing import Annotated, Literal
+from typing import Annotated, Literal, override
 
 import msgspec
 
@@ -52,6 +52,7 @@ class OrdersTestResult(SendResult, frozen=True):
 class OrdersHandler(CancellingHandler):
     """Looks up a customer in the shop."""
 
+    @override
     @operation(
         _PATH, Right.AGENT, "Get a customer's orders", response=CustomerOrders, accounts_only=True
     )
@@ -64,6 +65,7 @@ class OrdersHandler(CancellingHandler):
         """
         self.respond(await self._look_up(await self.checked_conversation(user)))
 
+    @override
     @operation(
         _PATH,
         Right.AGENT,
@@ -102,6 +104,7 @@ class OrdersHandler(CancellingHandler):
 class OrdersTestHandler(CancellingHandler):
     """Tests the shop's endpoint."""
 
+    @override
     @operation(
         "/api/orders/test",
         Right.ADMIN,

@@ -1,6 +1,7 @@
 """REST API for linking the conversations of one person."""
 
 from collections.abc import Collection
+from typing import override
 
 import msgspec
 
@@ -30,6 +31,7 @@ def _read_if_complete(database: Database, name: str, viewer: Viewer) -> PersonOv
 class PersonHandler(ApiHandler):
     """The conversations that belong to the same person."""
 
+    @override
     @operation(
         "/api/conversations/{user}/person",
         Right.AGENT,
@@ -58,6 +60,7 @@ class PersonHandler(ApiHandler):
             person = await store.read(overview.read, name, self.viewer)
         await self._respond_with_person(name, person)
 
+    @override
     @operation(
         "/api/conversations/{user}/person",
         Right.AGENT,
@@ -100,6 +103,7 @@ class LinkCandidatesHandler(ApiHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/conversations/{user}/person/candidates",
         Right.AGENT,
@@ -112,6 +116,7 @@ class LinkCandidatesHandler(ApiHandler):
         name = await self.checked_conversation(user)
         await self._search(name, self.get_query_argument("q", ""))
 
+    @override
     @operation(
         "/api/conversations/{user}/person/candidates",
         Right.AGENT,

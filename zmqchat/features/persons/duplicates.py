@@ -1,5 +1,7 @@
 """REST API for closing duplicates, and for case entries that point to another conversation."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import NotApplicable
@@ -48,6 +50,7 @@ class CaseReference(msgspec.Struct, rename="camel", omit_defaults=True):
 class DuplicateHandler(ApiHandler):
     """Duplicates."""
 
+    @override
     @operation(
         "/api/conversations/{user}/duplicate",
         Right.AGENT,
@@ -86,6 +89,7 @@ class DuplicateHandler(ApiHandler):
 class CaseReferencesHandler(ApiHandler):
     """Case entries that point to another conversation."""
 
+    @override
     @operation(
         "/api/conversations/{user}/references",
         Right.AGENT,

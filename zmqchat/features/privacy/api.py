@@ -1,6 +1,6 @@
 """REST API for the retention preview."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -25,6 +25,7 @@ class RetentionPeriods(msgspec.Struct, rename="camel"):
 class RetentionPreviewHandler(CancellingHandler):
     """Previews the effect of retention periods before they are saved."""
 
+    @override
     @operation(
         "/api/retention/preview",
         Right.ADMIN,

@@ -1,7 +1,7 @@
 """REST API for exporting and erasing one customer."""
 
 import contextlib
-from typing import Literal
+from typing import Literal, override
 
 import msgspec
 
@@ -37,6 +37,7 @@ def _parse_email(email: str | None) -> str:
 class CustomerExportHandler(AttachmentHandler, CancellingHandler):
     """All data about a customer, as a file."""
 
+    @override
     @operation(
         "/api/customers/{user}/export",
         Right.ADMIN,
@@ -78,6 +79,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
 
     work = "erasures"
 
+    @override
     @operation(
         "/api/customers/{user}/erasure",
         Right.ADMIN,
@@ -98,6 +100,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         preview = store.exports.read(customer_requests.preview, name, address, store.site_names)
         self.respond(await self.while_connected(preview))
 
+    @override
     @operation(
         "/api/customers/{user}/erasure",
         Right.ADMIN,

@@ -1,6 +1,6 @@
 """REST API for frequent answers, and for frequent questions without a reply."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -31,6 +31,7 @@ class ProposalDismissal(msgspec.Struct, forbid_unknown_fields=True):
 class ReplyProposalsHandler(ApiHandler):
     """Answers that could become replies."""
 
+    @override
     @operation(
         "/api/reply-proposals",
         Right.AGENT,
@@ -41,6 +42,7 @@ class ReplyProposalsHandler(ApiHandler):
         """Words that differ between customers are replaced by `{?}`."""
         await _list(self, "answer", "frequent answers")
 
+    @override
     @operation(
         "/api/reply-proposals",
         Right.AGENT,
@@ -55,6 +57,7 @@ class ReplyProposalsHandler(ApiHandler):
 class UnansweredQuestionsHandler(ApiHandler):
     """Questions that need a reply."""
 
+    @override
     @operation(
         "/api/unanswered-questions",
         Right.LEAD,
@@ -65,6 +68,7 @@ class UnansweredQuestionsHandler(ApiHandler):
         """Each `text` is one customer's wording, and may contain personal data."""
         await _list(self, "question", "unanswered questions")
 
+    @override
     @operation(
         "/api/unanswered-questions",
         Right.LEAD,

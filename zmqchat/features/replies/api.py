@@ -1,6 +1,6 @@
 """REST API for saved replies and articles."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -56,6 +56,7 @@ class RepliesHandler(ApiHandler):
 
     returned_type = Reply
 
+    @override
     @operation(
         "/api/replies",
         Right.AGENT,
@@ -66,6 +67,7 @@ class RepliesHandler(ApiHandler):
     async def get(self) -> None:
         await self.respond_large(await self.services.store.read(queries.read))
 
+    @override
     @operation(
         "/api/replies",
         Right.AGENT,
@@ -118,6 +120,7 @@ class RepliesHandler(ApiHandler):
 class ReplySectionsHandler(ApiHandler):
     """The sections of the help centre."""
 
+    @override
     @operation(
         "/api/replies/sections",
         Right.AGENT,
@@ -128,6 +131,7 @@ class ReplySectionsHandler(ApiHandler):
     async def get(self) -> None:
         self.respond(await self.services.store.read(queries.read_sections))
 
+    @override
     @operation(
         "/api/replies/sections",
         Right.LEAD,
@@ -149,6 +153,7 @@ class ReplySectionsHandler(ApiHandler):
 class ReplyPictureHandler(ApiHandler):
     """Stores a picture for a reply."""
 
+    @override
     @operation(
         "/api/replies/pictures",
         Right.AGENT,

@@ -1,6 +1,6 @@
 """REST API for importing replies from a CSV file."""
 
-from typing import Literal
+from typing import Literal, override
 
 from tornado.web import stream_request_body
 
@@ -18,6 +18,7 @@ from zmqchat.web.server.http import STREAMED, content_length, limit_body
 class ReplyImportHandler(ApiHandler):
     """Checks the caller before it accepts the file."""
 
+    @override
     async def prepare(self) -> None:
         self._data = bytearray()
         if self.request.method == "POST":
@@ -26,9 +27,11 @@ class ReplyImportHandler(ApiHandler):
         if content_length(self.request.headers) > 2 * MAX_CSV_BYTES:
             raise too_large_error()
 
+    @override
     def data_received(self, chunk: bytes) -> None:
         self._data += chunk
 
+    @override
     @operation(
         "/api/replies/import",
         Right.LEAD,

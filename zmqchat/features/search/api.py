@@ -1,6 +1,6 @@
 """REST API for search."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -59,6 +59,7 @@ class ConversationSearchHandler(CancellingHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/conversation-search",
         Right.AGENT,
@@ -130,6 +131,7 @@ class SearchHandler(CancellingHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/search",
         Right.AGENT,
@@ -177,6 +179,7 @@ class SearchHandler(CancellingHandler):
         )
         await self.while_connected(self._search(request))
 
+    @override
     @operation(
         "/api/search",
         Right.AGENT,

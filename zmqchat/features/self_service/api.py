@@ -1,5 +1,7 @@
 """REST API with which a customer's chat offers articles, and reports that one has helped."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -67,6 +69,7 @@ class _CustomerArticlesHandler(ApiHandler):
 class ArticleSetupHandler(_CustomerArticlesHandler):
     """What the chat loads when it opens."""
 
+    @override
     @operation(
         "/api/customers/{user}/articles",
         Right.SIGNED_IN,
@@ -93,6 +96,7 @@ class ArticleSetupHandler(_CustomerArticlesHandler):
 class ArticleOfferHandler(_CustomerArticlesHandler):
     """The offer below an unanswered question."""
 
+    @override
     @operation(
         "/api/customers/{user}/articles/offer",
         Right.SIGNED_IN,
@@ -123,6 +127,7 @@ class ArticleOfferHandler(_CustomerArticlesHandler):
 class ArticleHelpedHandler(_CustomerArticlesHandler):
     """The answer "Yes" below an offered article."""
 
+    @override
     @operation(
         "/api/customers/{user}/articles/helped",
         Right.SIGNED_IN,

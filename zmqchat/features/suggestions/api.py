@@ -1,7 +1,7 @@
 """REST API for suggested replies and their examples. For agents only."""
 
 from itertools import takewhile
-from typing import Literal
+from typing import Literal, override
 
 import msgspec
 
@@ -55,6 +55,7 @@ class ExampleRemoval(msgspec.Struct, forbid_unknown_fields=True):
 class SuggestionsHandler(ApiHandler):
     """The suggestions for a conversation."""
 
+    @override
     @operation(
         "/api/conversations/{user}/suggestions",
         Right.AGENT,
@@ -71,6 +72,7 @@ class SuggestionsHandler(ApiHandler):
         scored = await services.component(Suggester).for_desk(texts, among, self.viewer)
         self.respond(await services.store.read(_describe, asked[-1], scored) if scored else [])
 
+    @override
     @operation(
         "/api/conversations/{user}/suggestions",
         Right.AGENT,
@@ -97,6 +99,7 @@ class SuggestionsHandler(ApiHandler):
 class ReplyExamplesHandler(ApiHandler):
     """The learned examples of a reply."""
 
+    @override
     @operation(
         "/api/replies/{id}/examples",
         Right.AGENT,
@@ -112,6 +115,7 @@ class ReplyExamplesHandler(ApiHandler):
             await self.log_read(ReadKind.SEARCHED, detail=f"/{reply.name}")
         await self.respond_large(found)
 
+    @override
     @operation(
         "/api/replies/{id}/examples",
         Right.AGENT,

@@ -1,6 +1,6 @@
 """REST API for an agent's own notifications."""
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, override
 
 import msgspec
 
@@ -21,6 +21,7 @@ class ReadNotifications(msgspec.Struct):
 class NotificationsHandler(ApiHandler):
     """The notification list that the desk's bell icon opens."""
 
+    @override
     @operation(
         "/api/notifications",
         Right.AGENT,
@@ -48,6 +49,7 @@ class NotificationsHandler(ApiHandler):
 class ReadNotificationsHandler(ApiHandler):
     """The read state, which all of an agent's devices share."""
 
+    @override
     @operation(
         "/api/notifications/read",
         Right.AGENT,

@@ -1,7 +1,7 @@
 """REST API for finding conversations: lists, online customers, read marks and polling."""
 
 import heapq
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, override
 
 import msgspec
 
@@ -40,6 +40,7 @@ _LIST_BY_ORDER = {"queue": "waiting", "wake": "snoozed"}
 class OnlineHandler(ApiHandler):
     """Customers who are online on any node."""
 
+    @override
     @operation(
         "/api/online",
         Right.AGENT,
@@ -96,6 +97,7 @@ class _ListQuery(NamedTuple):
 class ConversationsHandler(ApiHandler):
     """The desk's conversation lists."""
 
+    @override
     @operation(
         "/api/conversations",
         Right.AGENT,
@@ -276,6 +278,7 @@ class ConversationsHandler(ApiHandler):
 class ConversationCountHandler(ApiHandler):
     """The length of a list, of which the desk loads only a part."""
 
+    @override
     @operation(
         "/api/conversation-count",
         Right.AGENT,
@@ -316,6 +319,7 @@ class ReadMarks(msgspec.Struct, rename="camel"):
 class WatermarksHandler(ApiHandler):
     """Read marks."""
 
+    @override
     @operation(
         "/api/conversations/{user}",
         Right.SIGNED_IN,
@@ -358,6 +362,7 @@ class PollResult(msgspec.Struct, rename="camel"):
 class PollHandler(ApiHandler):
     """Serves customers without a WebSocket. Its URL is constant, so one CORS preflight suffices."""
 
+    @override
     @operation(
         "/api/conversations/{user}/poll",
         Right.SIGNED_IN,
@@ -420,6 +425,7 @@ class PollHandler(ApiHandler):
 class OwnMessagesHandler(ApiHandler):
     """Authorship. Messages name their agent only by display name, which is not unique."""
 
+    @override
     @operation(
         "/api/conversations/{user}/own-messages",
         Right.AGENT,

@@ -1,7 +1,7 @@
 """REST API for customer details."""
 
 from collections.abc import Awaitable, Callable
-from typing import Annotated, Any, Literal, NamedTuple
+from typing import Annotated, Any, Literal, NamedTuple, override
 
 import msgspec
 
@@ -146,6 +146,7 @@ async def _is_unsubscribed(
 class ContactStatusHandler(ApiHandler):
     """The facts from which the chat says how an answer will arrive."""
 
+    @override
     @operation(
         "/api/customers/{user}/contact",
         Right.SIGNED_IN,
@@ -202,6 +203,7 @@ class ContactStatusHandler(ApiHandler):
 class VisitorSignedInHandler(ApiHandler):
     """The last request that a chat makes as a visitor."""
 
+    @override
     @operation(
         "/api/conversations/{user}/signed-in",
         Right.SIGNED_IN,
@@ -234,6 +236,7 @@ class CustomerHandler(ApiHandler):
 
     returned_type = ProfileResponse
 
+    @override
     @operation(
         "/api/customers/{user}",
         Right.SIGNED_IN,
@@ -303,6 +306,7 @@ class CustomerHandler(ApiHandler):
             return []
         return [CustomerAddress(own.address, "channel", own.is_verified)]
 
+    @override
     @operation(
         "/api/customers/{user}",
         Right.SIGNED_IN,

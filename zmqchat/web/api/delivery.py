@@ -1,6 +1,6 @@
 """REST API for the delivery states of answers."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -65,6 +65,7 @@ def _collect_overview(database: Database, outbound: Outbound, name: str) -> Deli
 class DeliveryHandler(ApiHandler):
     """The delivery of a conversation's answers outside the chat."""
 
+    @override
     @operation(
         "/api/conversations/{user}/delivery",
         Right.AGENT,
@@ -84,6 +85,7 @@ class DeliveryHandler(ApiHandler):
         """
         self.respond(await _read_overview(self.services, await self.checked_conversation(user)))
 
+    @override
     @operation(
         "/api/conversations/{user}/delivery",
         Right.AGENT,
@@ -126,6 +128,7 @@ class DeliveryHandler(ApiHandler):
 class ConversationChannelHandler(ApiHandler):
     """Where a conversation's next answers go."""
 
+    @override
     @operation(
         "/api/conversations/{user}/channel",
         Right.AGENT,
@@ -153,6 +156,7 @@ class ConversationChannelHandler(ApiHandler):
 class ReplyWindowsHandler(ApiHandler):
     """The waiting customers whom a messenger will soon stop accepting answers for."""
 
+    @override
     @operation(
         "/api/reply-windows",
         Right.AGENT,

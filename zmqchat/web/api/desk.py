@@ -2,7 +2,7 @@
 
 import contextlib
 import datetime
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -130,6 +130,7 @@ def _check_length(length: int, limit: int, unit: str) -> None:
 class CaseActsHandler(ApiHandler):
     """Case actions."""
 
+    @override
     @operation(
         "/api/conversations/{user}/case",
         Right.AGENT,
@@ -224,6 +225,7 @@ def _read_case(
 class CaseEntriesHandler(ApiHandler):
     """Case history."""
 
+    @override
     @operation(
         "/api/conversations/{user}/entries",
         Right.AGENT,
@@ -245,6 +247,7 @@ class CaseEntriesHandler(ApiHandler):
         logged = self.services.config.read_log.enabled
         await self.respond_large(rows, case=case, needsAnswer=needs_answer, readLogEnabled=logged)
 
+    @override
     @operation(
         "/api/conversations/{user}/entries",
         Right.AGENT,
@@ -294,6 +297,7 @@ class CaseEntriesHandler(ApiHandler):
 class ScheduledAnswersHandler(ApiHandler):
     """Scheduled answers in a conversation."""
 
+    @override
     @operation(
         "/api/conversations/{user}/scheduled",
         Right.AGENT,
@@ -333,6 +337,7 @@ class Colleague(msgspec.Struct, rename="camel"):
 class TeamHandler(ApiHandler):
     """Team availability."""
 
+    @override
     @operation(
         "/api/team",
         Right.AGENT,
@@ -356,6 +361,7 @@ class TeamHandler(ApiHandler):
             ]
         )
 
+    @override
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
     async def post(self) -> None:
         """An `idle` request is declined while you view another desk tab. Bots cannot be away."""

@@ -1,7 +1,7 @@
 """REST API for a team member's own devices and alert preferences."""
 
 import asyncio
-from typing import Any
+from typing import Any, override
 from urllib.parse import quote
 
 import msgspec
@@ -82,6 +82,7 @@ class CurrentDeviceHandler(AuthHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/me/device",
         Right.AGENT,
@@ -109,6 +110,7 @@ class CurrentDeviceHandler(AuthHandler):
 class DevicesHandler(AuthHandler):
     """The caller's devices."""
 
+    @override
     @operation(
         "/api/me/devices",
         Right.AGENT,
@@ -127,6 +129,7 @@ class DevicesHandler(AuthHandler):
 class PhoneLinkHandler(AuthHandler):
     """The QR code for adding a phone."""
 
+    @override
     @operation(
         "/api/me/phone-link",
         Right.AGENT,
@@ -155,6 +158,7 @@ class RemoveDeviceHandler(AuthHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/me/devices/{id}/remove",
         Right.AGENT,
@@ -179,6 +183,7 @@ class RemoveDeviceHandler(AuthHandler):
 class OwnAlertsHandler(AuthHandler):
     """The caller's alert preferences."""
 
+    @override
     @operation(
         "/api/me/alerts",
         Right.AGENT,
@@ -189,6 +194,7 @@ class OwnAlertsHandler(AuthHandler):
     async def get(self) -> None:
         self._respond_with(await self.services.store.read(alert_preferences.get, self.caller.user))
 
+    @override
     @operation(
         "/api/me/alerts",
         Right.AGENT,

@@ -1,6 +1,6 @@
 """REST API for editing and withdrawing messages."""
 
-from typing import Literal
+from typing import Literal, override
 
 import msgspec
 
@@ -33,6 +33,7 @@ class MessageChangeHandler(SenderHandler):
 
     returned_type = Message
 
+    @override
     @operation(
         "/api/conversations/{user}/messages/{seq}",
         Right.SIGNED_IN,
@@ -87,6 +88,7 @@ class MessageChangeHandler(SenderHandler):
 class EarlierTextsHandler(ApiHandler):
     """The edit history of a message."""
 
+    @override
     @operation(
         "/api/conversations/{user}/messages/{seq}/versions",
         Right.AGENT,

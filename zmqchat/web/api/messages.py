@@ -4,6 +4,7 @@ A *held* message is delivered only if its sender releases it before the hold exp
 """
 
 import enum
+from typing import override
 
 import msgspec
 
@@ -118,6 +119,7 @@ class SenderHandler(ApiHandler):
 class MessagesHandler(SenderHandler):
     """Sends messages without a WebSocket."""
 
+    @override
     @operation(
         "/api/messages",
         Right.SIGNED_IN,
@@ -182,6 +184,7 @@ class MessagesHandler(SenderHandler):
 class ScheduledMessagesHandler(SenderHandler):
     """Scheduled messages."""
 
+    @override
     @operation(
         "/api/messages/scheduled",
         Right.SIGNED_IN,
@@ -206,6 +209,7 @@ class ScheduledMessagesHandler(SenderHandler):
 class ScheduledMessageActsHandler(SenderHandler):
     """Actions on a scheduled message."""
 
+    @override
     @operation(
         "/api/messages/scheduled/{clientId}",
         Right.SIGNED_IN,

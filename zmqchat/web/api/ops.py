@@ -3,7 +3,7 @@
 To *drain* a node is to move its clients to other nodes and then stop it.
 """
 
-from typing import Any
+from typing import Any, override
 
 import msgspec
 
@@ -103,6 +103,7 @@ class NodeStatusHandler(OpsHandler):
 
     is_monitoring = True
 
+    @override
     @operation(
         "/api/node",
         Right.OPERATOR,
@@ -119,6 +120,7 @@ class ClusterStatusHandler(OpsHandler):
 
     is_monitoring = True
 
+    @override
     @operation(
         "/api/cluster",
         Right.OPERATOR,
@@ -142,6 +144,7 @@ class ClusterStatusHandler(OpsHandler):
 class NodeSessionsHandler(OpsHandler):
     """Local sessions."""
 
+    @override
     @operation(
         SESSIONS_PATH,
         Right.COMMAND,
@@ -164,6 +167,7 @@ class NodeSessionsHandler(OpsHandler):
         ]
         await self.respond_large(rows)
 
+    @override
     @operation(
         SESSIONS_PATH,
         Right.COMMAND,
@@ -180,6 +184,7 @@ class NodeSessionsHandler(OpsHandler):
 class ClusterSessionsHandler(OpsHandler):
     """Forwards session requests to every node."""
 
+    @override
     @operation(
         "/api/cluster/sessions",
         Right.COMMAND,
@@ -200,6 +205,7 @@ class ClusterSessionsHandler(OpsHandler):
         )
         await self.respond_large(sessions[:MAX_SESSIONS], sessions=len(sessions))
 
+    @override
     @operation(
         "/api/cluster/sessions",
         Right.COMMAND,
@@ -217,6 +223,7 @@ class ClusterSessionsHandler(OpsHandler):
 class NodeDrainHandler(OpsHandler):
     """Graceful shutdown."""
 
+    @override
     @operation(
         DRAIN_PATH,
         Right.COMMAND,
@@ -234,6 +241,7 @@ class NodeDrainHandler(OpsHandler):
 class ClusterDrainHandler(OpsHandler):
     """Forwards a drain request to the named node."""
 
+    @override
     @operation(
         "/api/cluster/drain",
         Right.COMMAND,

@@ -1,5 +1,7 @@
 """REST API for logos and profile pictures."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -31,6 +33,7 @@ class PictureUploadHandler(ApiHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/pictures",
         Right.AGENT,
@@ -50,6 +53,7 @@ class PictureUploadHandler(ApiHandler):
 class PictureHandler(ApiHandler):
     """Serves a picture; cross-origin requests are allowed."""
 
+    @override
     @operation(
         PICTURE_PATH + "{id}",
         Right.ANYBODY,

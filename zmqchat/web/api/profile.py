@@ -1,5 +1,7 @@
 """REST API for a team member's own profile and password, and for public profiles."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -47,12 +49,14 @@ class ProfileHandler(AuthHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/profile", Right.AGENT, "Get your profile", response=OwnProfile, accounts_only=True
     )
     async def get(self) -> None:
         self._respond_with(await self.services.store.read(accounts.get, self.caller.user))
 
+    @override
     @operation(
         "/api/profile",
         Right.AGENT,
@@ -108,6 +112,7 @@ class ProfileHandler(AuthHandler):
 class PublicProfileHandler(AuthHandler):
     """An agent as shown to customers."""
 
+    @override
     @operation(
         "/api/public-profile",
         Right.SIGNED_IN,
@@ -131,6 +136,7 @@ class PasswordHandler(AuthHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/profile/password",
         Right.AGENT,

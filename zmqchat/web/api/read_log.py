@@ -1,5 +1,7 @@
 """REST API for the read log, which records who opened, searched or exported conversations."""
 
+from typing import override
+
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, read_log
@@ -14,6 +16,7 @@ PAGE_DEFAULT, PAGE_MAX = 100, 500
 class ReadLogHandler(ApiHandler):
     """The read log."""
 
+    @override
     @operation(
         "/api/read-log",
         Right.AUDITOR,

@@ -4,6 +4,7 @@ Its path is that of the original application that zmqchat replaces.
 """
 
 import asyncio
+from typing import override
 from urllib.parse import quote
 
 from zmqchat.errors import InvalidField
@@ -29,6 +30,7 @@ class WebSocketAddressHandler(ApiHandler):
         is_question = "session" in self.request.query_arguments
         return self.services.limiter.questions if is_question else super().request_limiter
 
+    @override
     @operation(
         "/chatMsg/getWebSocketAddress/{user}",
         Right.SIGNED_IN,

@@ -5,7 +5,7 @@ This API excludes customer accounts, whose names are chosen by the customer or t
 
 import functools
 from collections.abc import Callable
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -120,6 +120,7 @@ class StaffHandler(ApiHandler):
 class AccountsHandler(StaffHandler):
     """Team accounts."""
 
+    @override
     @operation(
         "/api/team/accounts",
         Right.LEAD,
@@ -132,6 +133,7 @@ class AccountsHandler(StaffHandler):
         members = await self.services.store.read(bots.list_team, disabled=True)
         await self.respond_large(await self.describe(members))
 
+    @override
     @operation(
         "/api/team/accounts",
         Right.ADMIN,
@@ -184,6 +186,7 @@ class AccountChangesHandler(StaffHandler):
 
     returned_type = StaffAccount
 
+    @override
     @operation(
         "/api/team/accounts/{user}",
         Right.ADMIN,
@@ -223,6 +226,7 @@ class AccountChangesHandler(StaffHandler):
 class AccountLinkHandler(StaffHandler):
     """Account recovery after a lost link or password."""
 
+    @override
     @operation(
         "/api/team/accounts/{user}/link",
         Right.ADMIN,
@@ -238,6 +242,7 @@ class AccountLinkHandler(StaffHandler):
 class FactorResetHandler(StaffHandler):
     """Account recovery after a lost second factor."""
 
+    @override
     @operation(
         "/api/team/accounts/{user}/reset-factors",
         Right.ADMIN,

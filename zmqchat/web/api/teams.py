@@ -1,5 +1,7 @@
 """REST API for team membership and the choice of a team. Teams are changed as settings cards."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused
@@ -63,6 +65,7 @@ def _team_list(directory: TeamDirectory) -> TeamList:
 class TeamsHandler(ApiHandler):
     """All teams."""
 
+    @override
     @operation(
         "/api/teams",
         Right.AGENT,
@@ -79,6 +82,7 @@ class TeamsHandler(ApiHandler):
 class TeamMembersHandler(ApiHandler):
     """The members of one team."""
 
+    @override
     @operation(
         "/api/teams/{team}/members",
         Right.LEAD,
@@ -115,6 +119,7 @@ class TeamMembersHandler(ApiHandler):
 class OfferedTeamsHandler(ApiHandler):
     """The choice that a customer has before the first message."""
 
+    @override
     @operation(
         "/api/offered-teams",
         Right.SIGNED_IN,

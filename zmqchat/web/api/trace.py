@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
+from typing import override
 
 import msgspec
 
@@ -43,6 +44,7 @@ class MessageTrace(msgspec.Struct, rename="camel"):
 class TraceHandler(ApiHandler):
     """Serves `zmqchat trace`."""
 
+    @override
     @operation(
         "/api/trace/{user}/{seq}",
         Right.COMMAND,

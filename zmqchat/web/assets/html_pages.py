@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 import msgspec
 from tornado.template import Loader
@@ -39,16 +39,19 @@ class ArticleCheck(NamedTuple):
 class PageHandler(LimitedHandler):
     """One HTML page. If ``embeddable`` is set, the configured sites may embed it."""
 
+    @override
     def initialize(self, services: Services, page: str, *, embeddable: bool = False) -> None:
         self.services = services
         self._page = page
         self._is_embeddable = embeddable
 
+    @override
     def set_default_headers(self) -> None:
         set_security_headers(self)
         # A CDN may otherwise rewrite the page, and add a script that the CSP blocks.
         self.set_header("Cache-Control", "no-transform")
 
+    @override
     async def get(self) -> None:
         if self._is_embeddable:
             sites = self.services.access.frame_ancestors.for_all_sites()
@@ -60,6 +63,7 @@ class PageHandler(LimitedHandler):
 class PreviewHandler(PageHandler):
     """``/preview``: an offline copy of the chat, which the settings pages show in a frame."""
 
+    @override
     async def get(self) -> None:
         await render_page(self, self._page, frame_ancestors=["'self'"])
 
@@ -80,6 +84,7 @@ def site_appearances(config: Config) -> dict[str, dict[str, Any]]:
 class NotFoundHandler(ApiHandler):
     """Any path without a route: an HTML page for browsers, JSON for programs."""
 
+    @override
     async def prepare(self) -> None:
         if self.request.method == "OPTIONS" and "Origin" in self.request.headers:
             await super().prepare()  # the preflight must pass, or the page cannot read the 404

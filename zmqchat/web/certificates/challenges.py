@@ -3,6 +3,7 @@
 import contextlib
 import string
 from pathlib import Path
+from typing import override
 from urllib.parse import quote
 
 from tornado.web import Application, RequestHandler
@@ -11,9 +12,11 @@ from tornado.web import Application, RequestHandler
 class AcmeChallengeHandler(RequestHandler):
     """Answers from a file, since the order may be that of another node."""
 
+    @override
     def initialize(self, file: Path) -> None:
         self._file = file
 
+    @override
     def get(self, token: str) -> None:
         with contextlib.suppress(FileNotFoundError):
             answer = self._file.read_text(encoding="ascii")
@@ -27,9 +30,11 @@ class AcmeChallengeHandler(RequestHandler):
 class HttpsRedirectHandler(RequestHandler):
     """Redirects to the configured URL, whatever host the request names."""
 
+    @override
     def initialize(self, url: str) -> None:
         self._url = url
 
+    @override
     def prepare(self) -> None:
         target = quote(self.request.uri or "/", safe=string.punctuation, encoding="latin-1")
         self.redirect(self._url + target, status=308)

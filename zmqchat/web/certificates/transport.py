@@ -4,7 +4,7 @@ import ipaddress
 import socket
 import ssl
 import time
-from typing import Any
+from typing import Any, override
 from urllib.parse import urlsplit
 
 import requests
@@ -35,6 +35,7 @@ class AcmeTransport(client.ClientNetwork):
         if request.proxy_url and not _is_internal(request.acme.directory):
             self.session.proxies = {"https": request.proxy_url}
 
+    @override
     def post(self, *args: Any, **kwargs: Any) -> requests.Response:
         """Repeat a request whose nonce was rejected. The library does that only once."""
         for _ in range(NONCE_RETRIES):
@@ -58,9 +59,11 @@ class _ContextAdapter(HTTPAdapter):
         super().__init__()
         self._context = context
 
+    @override
     def proxy_headers(self, proxy: str) -> dict[str, str]:
         return proxy_headers(proxy)  # requests would encode a password in the URL as Latin-1
 
+    @override
     def build_connection_pool_key_attributes(self, *args: Any, **kwargs: Any) -> Any:
         host, pool = super().build_connection_pool_key_attributes(*args, **kwargs)
         return host, {**pool, "ssl_context": self._context}

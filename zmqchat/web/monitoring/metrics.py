@@ -6,6 +6,7 @@ Hot paths increment plain integers, which `NodeCollector` reads on each scrape.
 import functools
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
+from typing import override
 
 from prometheus_client import CollectorRegistry, ProcessCollector
 from prometheus_client.metrics_core import CounterMetricFamily, GaugeMetricFamily, Metric
@@ -45,6 +46,7 @@ class NodeCollector(Collector):
         self._monitor = monitor
         self._outbound = outbound
 
+    @override
     def collect(self) -> Iterator[Metric]:
         yield _gauge("zmqchat_build_info", "The version", {__version__: 1}, "version")
         help_text = "Longest event-loop delay within the last 15 s"

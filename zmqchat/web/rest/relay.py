@@ -1,7 +1,7 @@
 """Passes a request on to the node that holds its state, so that clients can use any node."""
 
 import logging
-from typing import ClassVar
+from typing import ClassVar, override
 
 from tornado.web import Finish
 
@@ -26,6 +26,7 @@ class TargetedHandler(ApiHandler):
     def own_name(self) -> str:
         return self.services.cluster.peers.own.name
 
+    @override
     async def prepare(self) -> None:
         await super().prepare()
         if (target := self.request.headers.get(TARGET_HEADER, self.own_name)) != self.own_name:

@@ -3,7 +3,7 @@
 import dataclasses
 from collections.abc import Mapping
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from tornado.web import stream_request_body
 
@@ -35,6 +35,7 @@ class BodyLimit(NamedTuple):
 class StreamedHandler(ApiHandler):
     """Collects the body. For a large one, declare ``max_body=STREAMED``."""
 
+    @override
     def initialize(
         self, services: Services, operations: Mapping[str, Operation] | None = None
     ) -> None:
@@ -47,6 +48,7 @@ class StreamedHandler(ApiHandler):
         """Check the request's headers, or raise `Refused`."""
         raise NotImplementedError
 
+    @override
     async def prepare(self) -> None:
         await super().prepare()
         if self.request.method == "OPTIONS":
@@ -64,6 +66,7 @@ class StreamedHandler(ApiHandler):
             raise Refused(ErrorCode.MESSAGE_TOO_LARGE, detail)
         limit_body(self, max_bytes)  # for a chunked body
 
+    @override
     def data_received(self, chunk: bytes) -> None:
         if self._body is None:
             return
@@ -84,11 +87,13 @@ class StreamedHandler(ApiHandler):
             raise Refused(ErrorCode.BUSY, "too many large requests are arriving at once")
         return body
 
+    @override
     def on_connection_close(self) -> None:
         super().on_connection_close()
         if self._body is not None:  # otherwise the body is in use until `on_finish`
             self._release()
 
+    @override
     def on_finish(self) -> None:
         self._release()
 

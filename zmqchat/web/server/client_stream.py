@@ -2,7 +2,7 @@
 
 import asyncio
 import contextlib
-from typing import Any
+from typing import Any, override
 
 from tornado.http1connection import HTTP1Connection
 from tornado.iostream import StreamClosedError, UnsatisfiableReadError
@@ -34,6 +34,7 @@ class ClientStream(CallbackStream):
     _timer: asyncio.TimerHandle | None = None
     _unused_connection: HTTP1Connection | None = None  # a proxy's, until its first byte
 
+    @override
     def read_from_fd(self, buf: bytearray | memoryview) -> int | None:
         byte_count = super().read_from_fd(buf)
         if byte_count and self._unused_connection is not None:
@@ -41,6 +42,7 @@ class ClientStream(CallbackStream):
             self._unused_connection = None
         return byte_count
 
+    @override
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
         """Reject a request with too many header lines before Tornado parses the headers."""
         header_block = await super().read_until_regex(regex, max_bytes)
@@ -82,6 +84,7 @@ class ClientStream(CallbackStream):
         self.has_unread_body = False  # a slow client gets no more time
         self.close()
 
+    @override
     def close(self, exc_info: Any = False) -> None:
         """Close the stream, first responding with 431 if the headers exceeded a limit."""
         if isinstance(exc_info, UnsatisfiableReadError) and not self.closed():
@@ -89,6 +92,7 @@ class ClientStream(CallbackStream):
             self._send_final_response("431 Request Header Fields Too Large")
         super().close(exc_info)
 
+    @override
     def close_fd(self) -> None:
         if self.has_unread_body:
             self.lingering.add(self.socket)

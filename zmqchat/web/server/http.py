@@ -17,7 +17,7 @@ Once a WebSocket takes over the stream, these timeouts end, and it pings the cli
 import time
 from collections.abc import Callable
 from http import HTTPStatus
-from typing import Any, Final, Literal
+from typing import Any, Final, Literal, override
 
 import msgspec
 from tornado.http1connection import HTTP1Connection
@@ -76,6 +76,7 @@ class LimitedRequest(HTTPMessageDelegate):
         else:
             self._stream.start_header_timer(connection)
 
+    @override
     def headers_received(
         self, start_line: RequestStartLine | ResponseStartLine, headers: HTTPHeaders
     ) -> Any:
@@ -101,18 +102,21 @@ class LimitedRequest(HTTPMessageDelegate):
         self._is_delegated = True
         return self._delegate.headers_received(start_line, headers)
 
+    @override
     def data_received(self, chunk: bytes) -> Any:
         self._body_bytes += len(chunk)
         if self._body_bytes > self._stream.max_body_bytes:
             return self._reject_body()
         return self._delegate.data_received(chunk)
 
+    @override
     def finish(self) -> None:
         self._stream.has_unread_body = False
         self._stream.received_at = time.monotonic()
         self._set_timeout("answer_timeout_s", self._limiter.limits.answer_timeout_s)
         self._delegate.finish()
 
+    @override
     def on_connection_close(self) -> None:
         if self._is_delegated:
             self._delegate.on_connection_close()

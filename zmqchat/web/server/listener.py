@@ -8,7 +8,7 @@ import contextlib
 import logging
 import socket
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, override
 
 from tornado.http1connection import HTTP1Connection
 from tornado.httpserver import HTTPServer
@@ -45,6 +45,7 @@ FINISH_TIMEOUT_S = 1.0  # time for the last requests when the node stops
 class Server(HTTPServer):
     """Serves an application with the configured limits, over TLS if there is a certificate."""
 
+    @override
     def initialize(  # type: ignore[override]  # Tornado passes on these arguments
         self, app: Application, limiter: Limiter, certificate: Certificate | None
     ) -> None:
@@ -68,12 +69,14 @@ class Server(HTTPServer):
             )
         )
 
+    @override
     def add_sockets(self, sockets: Iterable[socket.socket]) -> None:
         """Accept a few connections at a time, so that existing clients are served in between."""
         for listener in sockets:
             self._sockets[listener.fileno()] = listener
             self._listen(listener)
 
+    @override
     def stop(self) -> None:
         super().stop()
         self._proxy_queue.serve_all()
@@ -91,11 +94,13 @@ class Server(HTTPServer):
                 async with asyncio.timeout(FINISH_TIMEOUT_S):
                     await self._all_closed.wait()
 
+    @override
     async def close_all_connections(self) -> None:
         await super().close_all_connections()
         self._lingering.close_all()
         self._lingering_proxies.close_all()
 
+    @override
     def on_close(self, server_conn: object) -> None:
         super().on_close(server_conn)
         if not self._connections:
@@ -187,6 +192,7 @@ class Server(HTTPServer):
         )
         return ClientTlsStream(wrapped)
 
+    @override
     def start_request(
         self, server_conn: object, request_conn: HTTPConnection
     ) -> HTTPMessageDelegate:

@@ -9,6 +9,7 @@ import contextlib
 import socket
 import ssl
 from collections.abc import Callable
+from typing import override
 
 from tornado.ioloop import IOLoop
 from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
@@ -73,6 +74,7 @@ class CallbackStream(IOStream):
     def _shut_down(self) -> None:
         self.socket.shutdown(socket.SHUT_WR)
 
+    @override
     def reading(self) -> bool:
         return self._on_data is not None or super().reading()
 

@@ -4,6 +4,7 @@ Tornado still handles the handshake, closing and control frames.
 """
 
 import asyncio
+from typing import override
 
 from tornado.httputil import HTTPHeaders
 from tornado.iostream import StreamClosedError
@@ -43,6 +44,7 @@ class TextWebSocketHandler(WebSocketHandler):
         """Return False if the client has sent too many pings and pongs."""
         raise NotImplementedError
 
+    @override
     def get_websocket_protocol(self) -> WebSocketProtocol | None:
         if self.request.headers.get("Sec-WebSocket-Version") != "13":
             return None
@@ -60,6 +62,7 @@ class WebSocketConnection(WebSocketProtocol13):
         self._has_stream = False  # the HTTP request owns the stream until the session is ready
         self._reader = FrameReader(_websocket_mask, MAX_FRAME_BYTES)
 
+    @override
     async def accept_connection(self, handler: WebSocketHandler) -> None:
         """Admit the client, complete the handshake, and serve until the connection ends.
 
@@ -75,16 +78,19 @@ class WebSocketConnection(WebSocketProtocol13):
             self._has_stream = True
             await super().accept_connection(handler)
 
+    @override
     def _parse_extensions_header(self, _headers: HTTPHeaders) -> list[tuple[str, dict[str, str]]]:
         """Ignore extensions, since none is supported and parsing thousands takes 15 ms."""
         return []
 
+    @override
     def on_connection_close(self) -> None:
         if self._has_stream:
             super().on_connection_close()
         else:  # there is nothing to close yet
             self.client_terminated = True
 
+    @override
     async def _receive_frame_loop(self) -> None:
         stream = self.stream
         finished: asyncio.Future[Violation | None] = asyncio.get_running_loop().create_future()

@@ -3,7 +3,7 @@
 The client holds the PKCE verifier or the device code, encrypted, so any node can continue.
 """
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, override
 
 import msgspec
 
@@ -113,6 +113,7 @@ class OAuthAuthorizeHandler(_OAuthHandler):
 
     grant = "authorization code"
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/oauth/authorize",
         Right.ADMIN,
@@ -134,6 +135,7 @@ class OAuthRedeemHandler(_OAuthHandler):
 
     grant = OAuthAuthorizeHandler.grant
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/oauth/redeem",
         Right.ADMIN,
@@ -163,6 +165,7 @@ class OAuthRedeemHandler(_OAuthHandler):
 class OAuthStartHandler(_OAuthHandler):
     """Requests a device code (RFC 8628), which Microsoft's security defaults block."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/oauth",
         Right.ADMIN,
@@ -189,6 +192,7 @@ class OAuthStartHandler(_OAuthHandler):
 class OAuthPollHandler(_OAuthHandler):
     """Exchanges a device code for the refresh token."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/oauth/poll",
         Right.ADMIN,

@@ -1,6 +1,6 @@
 """REST API for writing an e-mail that answers none."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 from msgspec.structs import replace
@@ -57,6 +57,7 @@ def _list_visible(services: Services, viewer: Viewer) -> dict[str, MailboxConfig
 class MailboxChoicesHandler(ApiHandler):
     """The mailboxes of an agent."""
 
+    @override
     @operation(
         "/api/mailboxes",
         Right.AGENT,
@@ -73,6 +74,7 @@ class MailboxChoicesHandler(ApiHandler):
 class NewMailHandler(messages.SenderHandler):
     """Writes to an e-mail address."""
 
+    @override
     @operation(
         "/api/mails",
         Right.AGENT,

@@ -1,7 +1,7 @@
 """REST API for sender rules, and for marking a conversation as spam."""
 
 import datetime
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -57,6 +57,7 @@ class SpamResult(msgspec.Struct):
 class SenderRulesHandler(ApiHandler):
     """The sender rules of a mailbox."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/sender-rules",
         Right.ADMIN,
@@ -70,6 +71,7 @@ class SenderRulesHandler(ApiHandler):
         rules = await self.services.store.read(sender_rules.list_all, mailbox_id)
         await self.respond_large(SenderRules(rules, sender_rules.MAX_RULES))
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/sender-rules",
         Right.ADMIN,
@@ -94,6 +96,7 @@ class SenderRulesHandler(ApiHandler):
 class SpamHandler(ApiHandler):
     """Marks a conversation as spam."""
 
+    @override
     @operation(
         "/api/conversations/{user}/spam",
         Right.AGENT,
@@ -127,6 +130,7 @@ class SpamHandler(ApiHandler):
 class NotSpamHandler(ApiHandler):
     """Undoes `SpamHandler`."""
 
+    @override
     @operation(
         "/api/conversations/{user}/not-spam",
         Right.AGENT,

@@ -1,6 +1,6 @@
 """REST API for the mails that were set aside."""
 
-from typing import Any
+from typing import Any, override
 
 import msgspec
 
@@ -76,6 +76,7 @@ class SetAsideHandler(_SetAsideHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/set-aside",
         Right.AGENT,
@@ -97,6 +98,7 @@ class SetAsideHandler(_SetAsideHandler):
         )
         await self._list(query)
 
+    @override
     @operation(
         "/api/set-aside",
         Right.AGENT,
@@ -133,6 +135,7 @@ class SetAsideHandler(_SetAsideHandler):
 class SetAsideCountsHandler(_SetAsideHandler):
     """The length of the list."""
 
+    @override
     @operation(
         "/api/set-aside/counts",
         Right.AGENT,
@@ -154,6 +157,7 @@ class SetAsideSeenHandler(_SetAsideHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/set-aside/seen",
         Right.AGENT,
@@ -172,6 +176,7 @@ class SetAsideSeenHandler(_SetAsideHandler):
 class SetAsideTextHandler(_SetAsideHandler):
     """One mail of the list."""
 
+    @override
     @operation(
         "/api/set-aside/{mail}",
         Right.AGENT,
@@ -189,6 +194,7 @@ class SetAsideTextHandler(_SetAsideHandler):
 class SetAsideOriginalHandler(_SetAsideHandler):
     """The original of a mail that was set aside."""
 
+    @override
     @operation(
         "/api/set-aside/{mail}/original",
         Right.AGENT,
@@ -204,6 +210,7 @@ class SetAsideOriginalHandler(_SetAsideHandler):
 class TakeMailHandler(_SetAsideHandler):
     """Moves a mail from the list into a conversation."""
 
+    @override
     @operation(
         "/api/set-aside/{mail}/take",
         Right.AGENT,
@@ -259,6 +266,7 @@ class TakeMailHandler(_SetAsideHandler):
 class AbsenceNotesHandler(_SetAsideHandler):
     """The automatic replies to a conversation's mails."""
 
+    @override
     @operation(
         "/api/conversations/{user}/set-aside",
         Right.AGENT,

@@ -2,7 +2,7 @@
 
 import asyncio
 import contextlib
-from typing import Any
+from typing import Any, override
 
 from zmqchat.chat.sessions.permissions import check_scope
 from zmqchat.errors import ErrorCode, Refused
@@ -63,6 +63,7 @@ class StoredMailHandler(AttachmentHandler):
 class ReceivedMailsHandler(StoredMailHandler):
     """The headers of a conversation's mails."""
 
+    @override
     @operation(
         "/api/conversations/{user}/mails",
         Right.AGENT,
@@ -87,6 +88,7 @@ class ReceivedMailsHandler(StoredMailHandler):
 class MailTextHandler(StoredMailHandler):
     """The text of one mail."""
 
+    @override
     @operation(
         "/api/conversations/{user}/mails/{mail}",
         Right.AGENT,
@@ -107,6 +109,7 @@ class MailTextHandler(StoredMailHandler):
 class MailDocumentHandler(StoredMailHandler):
     """The HTML of one mail."""
 
+    @override
     @operation(
         "/api/conversations/{user}/mails/{mail}/html",
         Right.AGENT,
@@ -185,6 +188,7 @@ async def _refuse(_: MovedChunk) -> bytes:
 class MailOriginalHandler(StoredMailHandler):
     """The original of one mail."""
 
+    @override
     @operation(
         "/api/conversations/{user}/mails/{mail}/original",
         Right.AGENT,

@@ -1,5 +1,7 @@
 """REST API for an answer, a new e-mail or a forward."""
 
+from typing import override
+
 from zmqchat import timeouts
 from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import InvalidField
@@ -23,6 +25,7 @@ UNDO_MS = int(timeouts.scaled(10) * 1000)
 class LettersHandler(messages.SenderHandler):
     """Checks a letter, and schedules it."""
 
+    @override
     @operation(
         "/api/letters",
         Right.AGENT,

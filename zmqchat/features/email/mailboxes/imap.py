@@ -8,7 +8,7 @@ import socket
 import time
 import zlib
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Any, override
 
 from imapclient import IMAPClient
 
@@ -45,9 +45,11 @@ class _Wire(imaplib.IMAP4):
         self._response_bytes = self._response_lines = 0
         super().__init__(host)
 
-    def _create_socket(self, _: float | None) -> socket.socket:
+    @override
+    def _create_socket(self, _: float | None) -> socket.socket:  # type: ignore[misc]
         return self._connection
 
+    @override
     def send(self, data: Any) -> None:
         if self.sock is not self._connection:  # after STARTTLS, unencrypted input must not count
             self._connection = self.sock
@@ -55,11 +57,13 @@ class _Wire(imaplib.IMAP4):
         self._response_bytes = self._response_lines = 0
         super().send(data)
 
+    @override
     def append(self, mailbox: Any, flags: Any, date_time: Any, message: Any) -> Any:
         """Send a mail whose lines end in CRLF. imaplib's conversion would need four copies."""
         self.literal = message
         return self.xatom("APPEND", mailbox, flags, date_time)
 
+    @override
     def read(self, size: int) -> bytes:
         while len(self._buffer) < size:
             self._receive()
@@ -67,6 +71,7 @@ class _Wire(imaplib.IMAP4):
         del self._buffer[:size]
         return data
 
+    @override
     def readline(self) -> bytes:
         self._response_lines += 1
         searched = 0
@@ -92,7 +97,8 @@ class _WireClient(IMAPClient):
         self.normalise_times = False
         wire.debug = 0  # IMAPClient would log the text of every mail
 
-    def _create_IMAP4(self) -> _Wire:  # noqa: N802 - IMAPClient's name
+    @override
+    def _create_IMAP4(self) -> _Wire:
         return self._wire
 
 
@@ -284,9 +290,7 @@ def _refusal_means(problem: MailboxProblem) -> Iterator[None]:
     except imaplib.IMAP4.abort:
         raise
     except imaplib.IMAP4.error as error:
-        text = error.args[0]  # bytes in older versions of Python
-        text = text.decode(errors="replace") if isinstance(text, bytes) else str(text)
-        raise classify(text, problem) from None
+        raise classify(str(error), problem) from None
 
 
 def _find_content(items: dict[bytes, Any]) -> bytes:

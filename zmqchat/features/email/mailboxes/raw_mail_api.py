@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import logging
+from typing import override
 
 import msgspec
 
@@ -79,6 +80,7 @@ class RawMailHandler(StreamedHandler):
             self.set_header("WWW-Authenticate", 'Basic realm="mailbox"')
         super().refuse(code, text, data)
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/mail",
         Right.ANYBODY,
@@ -120,6 +122,7 @@ class RawMailHandler(StreamedHandler):
 class MailgunMailHandler(RawMailHandler):
     """The same under a second path."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/mime",
         Right.ANYBODY,

@@ -1,6 +1,6 @@
 """The routes with which an admin connects a mailbox."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -42,6 +42,7 @@ async def _find(services: Services, mailbox_id: str) -> MailboxConfig:
 class MailboxTestHandler(ApiHandler):
     """Tests a mailbox, also one that is turned off."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/test",
         Right.ADMIN,
@@ -81,6 +82,7 @@ class MailboxTestHandler(ApiHandler):
 class MailboxTokenHandler(ApiHandler):
     """Creates the token for posting raw mail."""
 
+    @override
     @operation(
         "/api/mailboxes/{mailbox}/token",
         Right.ADMIN,

@@ -1,7 +1,7 @@
 """REST API for *Answer somebody else*."""
 
 import asyncio
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -36,6 +36,7 @@ class RedirectedMail(msgspec.Struct):
 class RedirectMailHandler(messages.SenderHandler):
     """Gives a received mail to another contact."""
 
+    @override
     @operation(
         "/api/conversations/{user}/mails/{mail}/redirect",
         Right.AGENT,

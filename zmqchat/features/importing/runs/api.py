@@ -1,6 +1,6 @@
 """REST API for imports."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 from msgspec import Meta
@@ -46,6 +46,7 @@ class _LauncherHandler(RelayHandler):
 class ImportHandler(_LauncherHandler):
     """The latest run."""
 
+    @override
     @operation(
         "/api/import",
         Right.ADMIN,
@@ -61,6 +62,7 @@ class ImportHandler(_LauncherHandler):
         uploads = list(self.launcher.uploads)
         self.respond(ImportStatus(run, uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
 
+    @override
     @operation(
         "/api/import",
         Right.ADMIN,
@@ -88,6 +90,7 @@ class ImportHandler(_LauncherHandler):
 class ImportStopHandler(ApiHandler):
     """Stops the run, wherever it was started."""
 
+    @override
     @operation(
         "/api/import/stop",
         Right.ADMIN,
@@ -103,6 +106,7 @@ class ImportStopHandler(ApiHandler):
 class ImportClearHandler(_LauncherHandler):
     """Cleans up after a run."""
 
+    @override
     @operation(
         "/api/import/clear",
         Right.ADMIN,
@@ -122,6 +126,7 @@ class ImportClearHandler(_LauncherHandler):
 class ImportUploadsHandler(_LauncherHandler):
     """Creates an upload."""
 
+    @override
     @operation(
         "/api/import/uploads",
         Right.ADMIN,
@@ -144,6 +149,7 @@ class ImportPieceHandler(StreamedHandler, _LauncherHandler):
     async def admit(self) -> BodyLimit:
         return BodyLimit(PIECE_BYTES, self.launcher.held_bytes)
 
+    @override
     @operation(
         "/api/import/uploads/{id}",
         Right.ADMIN,

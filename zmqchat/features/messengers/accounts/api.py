@@ -1,5 +1,7 @@
 """The routes with which an admin connects, changes and tests messenger accounts."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.config.formats import MAX_TITLE_CHARS, TITLE
@@ -86,6 +88,7 @@ class _AccountsHandler(CardsHandler):
 class MessengerKindsHandler(_AccountsHandler):
     """Lists the installed messengers."""
 
+    @override
     @operation(
         "/api/messenger-kinds",
         Right.AGENT,
@@ -99,6 +102,7 @@ class MessengerKindsHandler(_AccountsHandler):
 class MessengersHandler(_AccountsHandler):
     """Lists and creates accounts."""
 
+    @override
     @operation(
         "/api/messengers",
         Right.ADMIN,
@@ -116,6 +120,7 @@ class MessengersHandler(_AccountsHandler):
         accounts = list((await self.list_accounts()).values())
         self.respond(MessengerAccounts(accounts, url, is_public))
 
+    @override
     @operation(
         "/api/messengers",
         Right.ADMIN,
@@ -139,6 +144,7 @@ class MessengersHandler(_AccountsHandler):
 class MessengerChangeHandler(_AccountsHandler):
     """Changes an account."""
 
+    @override
     @operation(
         "/api/messengers/{messenger}",
         Right.ADMIN,
@@ -160,6 +166,7 @@ class MessengerChangeHandler(_AccountsHandler):
 class MessengerTestHandler(_AccountsHandler):
     """Tests an account, also one that is paused."""
 
+    @override
     @operation(
         "/api/messengers/{messenger}/test",
         Right.ADMIN,

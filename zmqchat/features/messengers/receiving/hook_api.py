@@ -1,6 +1,7 @@
 """The route that a messenger's webhook calls."""
 
 import logging
+from typing import override
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.messengers.accounts.registry import Messengers
@@ -51,6 +52,7 @@ class MessengerHookHandler(StreamedHandler):
         max_bytes = MAX_HOOK_BYTES if self.request.method == "POST" else 0
         return BodyLimit(max_bytes, self.services.component(HookBytes))
 
+    @override
     @operation(
         PATH,
         Right.ANYBODY,
@@ -63,6 +65,7 @@ class MessengerHookHandler(StreamedHandler):
         """The messenger defines the query and the response."""
         await self._handle(account_id)
 
+    @override
     @operation(
         PATH,
         Right.ANYBODY,

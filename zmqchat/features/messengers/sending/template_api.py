@@ -1,5 +1,7 @@
 """REST API for a messenger's approved template."""
 
+from typing import override
+
 from zmqchat.errors import NotApplicable
 from zmqchat.features.messengers.sending import template
 from zmqchat.protocol.client_events import Message, Role
@@ -12,6 +14,7 @@ from zmqchat.web.rest.operations import operation
 class MessengerTemplateHandler(ApiHandler):
     """Reaches a customer whose reply window has closed."""
 
+    @override
     @operation(
         "/api/conversations/{user}/template",
         Right.AGENT,

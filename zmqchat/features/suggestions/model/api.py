@@ -1,5 +1,7 @@
 """REST API for the state and the download of the model."""
 
+from typing import override
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.suggestions.model.manager import ModelManager
 from zmqchat.features.suggestions.model.states import ModelStatus
@@ -13,11 +15,13 @@ _PATH = "/api/suggestions/model"
 class ModelHandler(ApiHandler):
     """The suggestion model."""
 
+    @override
     @operation(_PATH, Right.ADMIN, "Get the state of the suggestion model", response=ModelStatus)
     async def get(self) -> None:
         """See [the states](../operators/model.md#states)."""
         self.respond(await self.services.component(ModelManager).read_status())
 
+    @override
     @operation(_PATH, Right.ADMIN, "Download the suggestion model", response=ModelStatus)
     async def post(self) -> None:
         """Every node without a working model starts a download. Needs `suggestions.enabled`."""

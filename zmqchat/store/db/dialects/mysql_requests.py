@@ -11,7 +11,7 @@ Only a node's writing connections share requests, since that would make an SQL i
 import dataclasses
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, override
 
 import pymysql
 from pymysql.constants import COMMAND, ER
@@ -118,6 +118,7 @@ class SharingConnection(SharedTlsConnection):
         self._deferred.append(statement)
         return self._read(statement)
 
+    @override
     def query(self, sql: str | bytes, unbuffered: bool = False) -> Any:
         self._make_room(0)
         if not self._deferred and self._failure is None:

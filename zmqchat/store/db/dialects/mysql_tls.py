@@ -6,7 +6,7 @@ The driver would load the certificates for each one: without ``ssl_ca``, all tho
 import functools
 import ssl
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import pymysql
 from pymysql.constants import CR
@@ -18,6 +18,7 @@ _contexts: dict[object, tuple[object, ssl.SSLContext]] = {}
 class SharedTlsConnection(pymysql.Connection):
     """Overrides a private method, since passing a context would make TLS mandatory."""
 
+    @override
     def _create_ssl_ctx(self, options: ssl.SSLContext | dict[str, Any]) -> ssl.SSLContext:
         if isinstance(options, ssl.SSLContext):
             return options

@@ -1,5 +1,7 @@
 """REST API for creating, listing and revoking the tokens of programs."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -24,6 +26,7 @@ class CreatedApiToken(ApiToken, frozen=True, kw_only=True):
 class TokensHandler(AuthHandler):
     """All tokens."""
 
+    @override
     @operation(
         "/api/tokens",
         Right.ADMIN,
@@ -36,6 +39,7 @@ class TokensHandler(AuthHandler):
         """Expired tokens are listed until they are revoked. `usedAt` can lag by five minutes."""
         await self.respond_large(await self.services.store.read(api_tokens.list_all))
 
+    @override
     @operation(
         "/api/tokens",
         Right.ADMIN,
@@ -67,6 +71,7 @@ class TokensHandler(AuthHandler):
 class OwnTokensHandler(ApiHandler):
     """The caller's tokens."""
 
+    @override
     @operation(
         "/api/me/tokens",
         Right.AGENT,
@@ -83,6 +88,7 @@ class TokenRevocationHandler(ApiHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/tokens/{id}/revoke",
         Right.AGENT,

@@ -1,5 +1,7 @@
 """Lets a customer end the access to a conversation."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -20,6 +22,7 @@ class ForgetRequest(msgspec.Struct, rename="camel"):
 class ForgetHandler(ApiHandler):
     """*Forget* and *This isn't my conversation* in the chat."""
 
+    @override
     @operation(
         "/api/customers/{user}/forget",
         Right.SIGNED_IN,

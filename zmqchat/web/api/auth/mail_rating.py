@@ -1,6 +1,6 @@
 """The rating that a customer gives through the thumbs in an e-mail."""
 
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -26,6 +26,7 @@ class MailRating(msgspec.Struct, kw_only=True):
 class MailRatingHandler(AuthHandler):
     """Rates a conversation without opening it."""
 
+    @override
     @operation(
         "/api/mail/rating",
         Right.ANYBODY,

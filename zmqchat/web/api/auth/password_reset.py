@@ -5,7 +5,7 @@ requesting a link does not modify the account. Changing either invalidates all e
 """
 
 import logging
-from typing import Annotated
+from typing import Annotated, override
 
 import msgspec
 
@@ -63,6 +63,7 @@ class ResetPassword(ResetLink):
 class PasswordResetHandler(AuthHandler):
     """Sends reset links."""
 
+    @override
     @operation(
         "/api/password-reset",
         Right.ANYBODY,
@@ -74,6 +75,7 @@ class PasswordResetHandler(AuthHandler):
         """Resets need a mail server that leaves no copy for colleagues, and a confirmed restore."""
         self.respond(ResetAvailability(await self._is_available()))
 
+    @override
     @operation(
         "/api/password-reset",
         Right.ANYBODY,
@@ -145,6 +147,7 @@ class ResetLinkHandler(AuthHandler):
 class PasswordResetCheckHandler(ResetLinkHandler):
     """Lets the page report an expired link before it asks for a password."""
 
+    @override
     @operation(
         "/api/password-reset/check",
         Right.ANYBODY,
@@ -162,6 +165,7 @@ class PasswordResetCheckHandler(ResetLinkHandler):
 class PasswordResetCompletionHandler(ResetLinkHandler):
     """Sets the new password."""
 
+    @override
     @operation(
         "/api/password-reset/complete",
         Right.ANYBODY,

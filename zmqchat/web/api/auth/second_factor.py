@@ -1,5 +1,7 @@
 """REST API for signing in with a second factor, and for managing one's own factors."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
@@ -46,6 +48,7 @@ class OwnFactors(msgspec.Struct, rename="camel"):
 class SecondFactorHandler(AuthHandler):
     """The second step of a sign-in."""
 
+    @override
     @operation(
         "/api/sign-in/second-factor",
         Right.ANYBODY,
@@ -69,6 +72,7 @@ class SecondFactorHandler(AuthHandler):
 class EnrolmentHandler(AuthHandler):
     """The second step for an account that lacks a required factor."""
 
+    @override
     @operation(
         "/api/sign-in/enrol",
         Right.ANYBODY,
@@ -91,6 +95,7 @@ class EnrolmentHandler(AuthHandler):
 class PasskeyChallengeHandler(AuthHandler):
     """Starts a sign-in without a password."""
 
+    @override
     @operation(
         "/api/sign-in/passkey/challenge",
         Right.ANYBODY,
@@ -106,6 +111,7 @@ class PasskeyChallengeHandler(AuthHandler):
 class PasskeySignInHandler(AuthHandler):
     """Exchanges a passkey's signature for a cookie."""
 
+    @override
     @operation(
         "/api/sign-in/passkey",
         Right.ANYBODY,
@@ -141,6 +147,7 @@ class FactorOwnerHandler(AuthHandler):
 class FactorSetupHandler(FactorOwnerHandler):
     """Starts adding a factor."""
 
+    @override
     @operation(
         "/api/me/factors/setup",
         Right.AGENT,
@@ -159,6 +166,7 @@ class FactorSetupHandler(FactorOwnerHandler):
 class FactorsHandler(FactorOwnerHandler):
     """The caller's factors."""
 
+    @override
     @operation(
         "/api/me/factors",
         Right.AGENT,
@@ -177,6 +185,7 @@ class FactorsHandler(FactorOwnerHandler):
             OwnFactors(enrolled, codes_left, self.sign_ins.factors.is_required(self.caller))
         )
 
+    @override
     @operation(
         "/api/me/factors",
         Right.AGENT,
@@ -196,6 +205,7 @@ class FactorsHandler(FactorOwnerHandler):
 class RemoveFactorHandler(FactorOwnerHandler):
     """Removes one of the caller's factors."""
 
+    @override
     @operation(
         "/api/me/factors/{id}/remove",
         Right.AGENT,
@@ -220,6 +230,7 @@ class RemoveFactorHandler(FactorOwnerHandler):
 class RecoveryCodesHandler(FactorOwnerHandler):
     """Replaces the caller's recovery codes."""
 
+    @override
     @operation(
         "/api/me/factors/recovery-codes",
         Right.AGENT,

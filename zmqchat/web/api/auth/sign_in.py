@@ -6,7 +6,7 @@ embedding site. A *sign-in* is a login session of one browser; its id is the coo
 
 import asyncio
 import contextlib
-from typing import Any
+from typing import Any, override
 
 import msgspec
 
@@ -167,6 +167,7 @@ class AuthHandler(ApiHandler):
 class SignInHandler(AuthHandler):
     """Exchanges a password or a one-time link for a cookie."""
 
+    @override
     @operation(
         "/api/sign-in",
         Right.ANYBODY,
@@ -191,6 +192,7 @@ class SignInHandler(AuthHandler):
 class SignOutHandler(AuthHandler):
     """Revokes the sign-in, and only then clears the cookie."""
 
+    @override
     @operation("/api/sign-out", Right.OPTIONAL_AUTH, "Sign out", response=None, accounts_only=True)
     async def post(self) -> None:
         """All nodes revoke the sign-in's cookie and bearer tokens, and close its sessions."""
@@ -217,6 +219,7 @@ class MeHandler(AuthHandler):
             self.request, token.sub
         )
 
+    @override
     @operation(
         "/api/me",
         Right.OPTIONAL_AUTH,
@@ -243,6 +246,7 @@ class MeHandler(AuthHandler):
             identity, None if cookie is None else authenticator.xsrf_token(cookie)
         )
 
+    @override
     @operation(
         "/api/me",
         Right.OPTIONAL_AUTH,
@@ -269,6 +273,7 @@ class MeHandler(AuthHandler):
 class IdentitiesHandler(AuthHandler):
     """Issues identity tokens."""
 
+    @override
     @operation(
         "/api/identity",
         Right.OPTIONAL_AUTH,

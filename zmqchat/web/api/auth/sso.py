@@ -5,6 +5,7 @@ The provider redirects the browser to the sign-in page, which posts the response
 
 import contextlib
 from collections.abc import Iterator
+from typing import override
 
 import msgspec
 
@@ -62,6 +63,7 @@ class SsoHandler(AuthHandler):
 class SsoStartHandler(SsoHandler):
     """Starts a sign-in."""
 
+    @override
     @operation(
         "/api/sso/start",
         Right.ANYBODY,
@@ -79,6 +81,7 @@ class SsoLinkHandler(SsoHandler):
 
     auditors_may_post = True
 
+    @override
     @operation(
         "/api/sso/link",
         Right.AGENT,
@@ -99,6 +102,7 @@ class SsoLinkHandler(SsoHandler):
 class SsoCompletionHandler(SsoHandler):
     """Exchanges the provider's response for a cookie."""
 
+    @override
     @operation(
         "/api/sso/complete",
         Right.ANYBODY,
@@ -136,6 +140,7 @@ class SsoCompletionHandler(SsoHandler):
 class SsoLogoutHandler(SsoHandler):
     """OpenID Connect back-channel logout."""
 
+    @override
     @operation(
         "/api/sso/logout",
         Right.ANYBODY,
@@ -155,6 +160,7 @@ class SsoLogoutHandler(SsoHandler):
 class SsoTestHandler(SsoHandler):
     """Helps an admin to set up the provider."""
 
+    @override
     @operation(
         "/api/sso/test",
         Right.ADMIN,

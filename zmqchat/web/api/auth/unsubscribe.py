@@ -1,5 +1,6 @@
 """Unsubscribe links in e-mails. GET changes nothing, because mail scanners open every link."""
 
+from typing import override
 from urllib.parse import quote
 
 from tornado.web import stream_request_body
@@ -13,6 +14,7 @@ from zmqchat.web.rest.operations import Only, operation
 class OneClickHandler(AuthHandler):
     """One-click unsubscribe for mail clients (RFC 8058)."""
 
+    @override
     def data_received(self, chunk: bytes) -> None:
         """Ignore the body."""
 
@@ -28,6 +30,7 @@ class OneClickHandler(AuthHandler):
 class MailStopHandler(OneClickHandler):
     """Unsubscribes a customer from e-mails about unread answers."""
 
+    @override
     @operation(
         "/api/mail/stop",
         Right.ANYBODY,
@@ -40,6 +43,7 @@ class MailStopHandler(OneClickHandler):
     async def get(self) -> None:
         self.redirect_to_form("stop")
 
+    @override
     @operation(
         "/api/mail/stop",
         Right.ANYBODY,
@@ -58,6 +62,7 @@ class MailStopHandler(OneClickHandler):
 class AlertMailStopHandler(OneClickHandler):
     """Unsubscribes an agent from alert e-mails."""
 
+    @override
     @operation(
         "/api/mail/stop-alerts",
         Right.ANYBODY,
@@ -70,6 +75,7 @@ class AlertMailStopHandler(OneClickHandler):
     async def get(self) -> None:
         self.redirect_to_form("stop-alerts")
 
+    @override
     @operation(
         "/api/mail/stop-alerts",
         Right.ANYBODY,

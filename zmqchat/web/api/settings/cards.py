@@ -4,7 +4,7 @@ A card is identified by a ``section``, such as "site", and an ``item``, its id i
 """
 
 import secrets
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, override
 
 import msgspec
 
@@ -102,6 +102,7 @@ class CardsHandler(ApiHandler):
 class SettingsHandler(CardsHandler):
     """Lists the settings cards."""
 
+    @override
     @operation(
         "/api/settings",
         Right.ADMIN,
@@ -124,6 +125,7 @@ class SettingsHandler(CardsHandler):
 class SettingsCardHandler(CardsHandler):
     """Creates or changes a settings card."""
 
+    @override
     @operation(
         "/api/settings/{section}/{item}",
         Right.ADMIN,
@@ -177,6 +179,7 @@ class SettingsCardHandler(CardsHandler):
 class SettingsDeleteHandler(CardsHandler):
     """Deletes a settings card."""
 
+    @override
     @operation(
         "/api/settings/{section}/{item}/delete",
         Right.ADMIN,
@@ -198,6 +201,7 @@ class SettingsDeleteHandler(CardsHandler):
 class SettingsSecretHandler(CardsHandler):
     """Replaces a card's secret."""
 
+    @override
     @operation(
         "/api/settings/{section}/{item}/secret",
         Right.ADMIN,

@@ -1,5 +1,7 @@
 """REST handlers that test e-mail and webhooks."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.errors import InvalidField
@@ -22,6 +24,7 @@ class MailTest(msgspec.Struct):
 class MailTestHandler(ApiHandler):
     """Tests the mail settings."""
 
+    @override
     @operation(
         "/api/mail/test",
         Right.ADMIN,
@@ -50,6 +53,7 @@ class MailTestHandler(ApiHandler):
 class WebhookTestHandler(ApiHandler):
     """Tests a webhook."""
 
+    @override
     @operation(
         "/api/webhooks/{item}/test",
         Right.ADMIN,
@@ -67,6 +71,7 @@ class WebhookTestHandler(ApiHandler):
 class WebhookDeliveriesHandler(ApiHandler):
     """The webhook delivery log."""
 
+    @override
     @operation(
         "/api/webhooks/{item}/deliveries",
         Right.ADMIN,

@@ -1,5 +1,7 @@
 """REST handler that reports the status of a site."""
 
+from typing import override
+
 import msgspec
 
 from zmqchat.config.site_hours import site_open_periods
@@ -28,6 +30,7 @@ class SiteStatus(msgspec.Struct, frozen=True, rename="camel"):
 class SiteStatusHandler(ApiHandler):
     """Reports the site status shown on the settings pages."""
 
+    @override
     @operation(
         "/api/sites/{name}/status",
         Right.ADMIN,

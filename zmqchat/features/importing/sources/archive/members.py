@@ -11,7 +11,7 @@ import zipfile
 import zlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import IO
+from typing import IO, override
 
 from zmqchat.features.importing.format.errors import BadImport
 
@@ -129,6 +129,7 @@ class _Zip(Members):
 class _BoundedFile(io.FileIO):
     """Limits the list of members, which `zipfile` reads in one call."""
 
+    @override
     def read(self, size: int | None = -1, /) -> bytes:
         if size is not None and size > MAX_DIRECTORY_BYTES:
             cause = f"its list of files has more than {MAX_DIRECTORY_BYTES:,} bytes; {_UNPACK}"
