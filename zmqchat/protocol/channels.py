@@ -43,7 +43,7 @@ class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
     sender: str = ""  # an alias of the mailbox
     letter: LetterOptions | None = None  # only in the route of one answer
     stops_bots: bool = False  # a bot's answer would reach a program, and could start a loop
-    tagged_to: str = ""  # only in what release 0.8 stored: the real ``to``, with its ``+tag``
+    tagged_to: str = ""  # only in old routes, whose ``to`` lacks its ``+tag``: the real address
 
     @property
     def parent(self) -> tuple[int, ...]:

@@ -13,7 +13,7 @@ MAX_NAMED = 10  # conversations per finding
 
 
 def check_shared_addresses(cfg: config.Config) -> Iterator[Finding]:
-    """Name what a person must correct after release 0.8 took several people for one."""
+    """Name what a person must correct where stored threads took several people for one."""
     from zmqchat.features.email.corrections import merged_senders
 
     try:

@@ -49,7 +49,7 @@ def set_monitored(layout: ServerLayout, *, is_monitored: bool) -> None:
         with open_database(layout.load_config()) as transactions:
             if is_monitored:
                 backup_health.expect(transactions, backup_health.LOCAL)
-                # The database may vanish before the next backup, and 0.5's backups have no id.
+                # The database may vanish before the next backup, and old backups have no id.
                 current = backup_identity.read(transactions)
                 if current.may_follow(find_database_id(layout.backups)):
                     backup_identity.write_id_file(layout.backups, current.id)

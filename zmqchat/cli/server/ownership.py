@@ -1,4 +1,4 @@
-"""Gives root the configuration, which the service account owned up to release 0.4."""
+"""Gives root a configuration that the service account owns."""
 
 import os
 import pwd

@@ -124,7 +124,7 @@ class ServerUpgrade:
         return arguments
 
     def _back_up_as(self, account: pwd.struct_passwd, file: Path) -> None:
-        """Release 0.4 would open the account's files with root's rights."""
+        """An old program may open the account's files without giving up root's rights."""
         variables = self._layout.read_variables()  # their file may be root-only
         run_old = functools.partial(
             run, self.old / "bin/zmqchat", account=account, environment=variables

@@ -280,7 +280,7 @@ def _reset_backup_health(transactions: Transactions, monitored: Iterable[Row]) -
 
 def _reserve_used_ids(transactions: Transactions, used: dict[str, int]) -> None:
     """Never reuse an id of the replaced database: receivers discard events that they know."""
-    # Conversations list deleted labels, whose ids are missing from release 0.3's server backups.
+    # Conversations list deleted labels, whose ids are missing from old server backups.
     lists = ConversationTable.select(ConversationTable.labels).distinct()
     with transactions.write():
         rows = fetch_rows(transactions.database, lists)

@@ -27,7 +27,7 @@ class Inspection(NamedTuple):
 
     manifest: Manifest
     problems: list[BackupProblem]  # damage first
-    warnings: list[BackupProblem]  # files without content; release 0.4 restored such backups
+    warnings: list[BackupProblem]  # files without content, which do not prevent a restore
 
 
 def inspect_backup(

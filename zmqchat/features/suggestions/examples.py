@@ -204,7 +204,7 @@ def find_obsolete(database: Database, known: Collection[str], edited_since_ms: i
     keys = {key for (key,) in fetch_rows(database, _TABLE.select(_TABLE.reply).distinct())}
     if deleted := keys - {NO_REPLY, *known}:
         deleted -= {reply.key for reply in replies.read(database)}  # it may be new
-    # A database may hold examples of messages that release 0.3 edited without deleting them.
+    # A database may hold old examples that were not deleted when their message was edited.
     edit = MessageEditTable
     edited = query.join(edit, on=edit.message == _TABLE.message)
     queries = (

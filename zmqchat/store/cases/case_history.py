@@ -103,7 +103,7 @@ def _select_waits(conversation_id: int) -> Any:
 
 
 def _make_wait(row: ConversationTable, *columns: Any) -> Wait:
-    """Release 0.3 stores no reason, and leaves ``snoozed`` in place when it ends a paused wait."""
+    """An old row may have no reason, or still ``snoozed`` although its paused wait has ended."""
     wait_id, since, ended_at, reason, agent, is_bot = columns
     if agent is not None:
         reason = WaitEnd.ANSWERED

@@ -163,7 +163,7 @@ def find_inactive(
         ~case_history.is_notice(),
         (message.author != table.customer) | ~message.is_interim,
     )
-    # In data of release 0.3, a customer whose only answer was withdrawn is not queued.
+    # In old data, a customer whose only answer was withdrawn is not queued.
     last_author = peewee.fn.COALESCE(standing.order_by(message.seq.desc()).limit(1), "")
     columns = (table.customer, table.last_seq, table.case_version, table.typed_at)
     query = table.select(*columns).where(

@@ -33,7 +33,7 @@ def _snooze_due(case: CaseState, _event: events.SnoozeDue, now_ms: int) -> Chang
     if snooze is None or not waits.is_snoozed(case):
         return Change(case)
     until = snooze.until
-    if until is None and waits.last_end(case) is WaitEnd.SNOOZED:  # 0.3 set no time
+    if until is None and waits.last_end(case) is WaitEnd.SNOOZED:  # old snoozes have no time
         until = snooze.at + UNANSWERED_SNOOZE_MS
     if until is None or until > now_ms:
         return Change(case)

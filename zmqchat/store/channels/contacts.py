@@ -155,7 +155,7 @@ def is_blocked(database: Database, address: str) -> bool:
 
 
 def _is_tag_blocked(database: Database, address: str) -> bool:
-    """A few samples are not enough, since release 0.9 blocked such threads one at a time."""
+    """A few samples are not enough, since an old block may cover only one of these threads."""
     return any(
         blocked_ms is not None
         for via in list_untagged(address)

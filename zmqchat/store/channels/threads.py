@@ -29,7 +29,7 @@ from zmqchat.store.models import (
 )
 
 RECENT_ANSWERS = 500
-_WAIT_AFTER = "threads_wait_after"  # the time of the last mail before the upgrade from 0.4
+_WAIT_AFTER = "threads_wait_after"  # the time of the last mail from before threads could wait
 
 
 def choose_route(database: Database, draft: Draft) -> ReplyRoute:

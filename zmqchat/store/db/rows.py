@@ -88,7 +88,7 @@ class MessageRow(NamedTuple):
 
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
-        # A text that release 0.3 edited still has its count.
+        # In an old row, an edited text may still have its count.
         has_buttons = self.button_count and not self.version
         return client_events.Message(
             id=format_id(self.id),

@@ -185,6 +185,6 @@ def is_unsubscribed(database: Database, key: str) -> bool:
 def is_address_unsubscribed(
     database: Database, name_hash: Callable[[str], str], address: str
 ) -> bool:
-    # Release 0.2 hashed the address without normalizing it.
+    # An old key is the hash of the address as it was entered.
     keys = {address_key(name_hash, address), entered_address_key(name_hash, address)}
     return any(is_unsubscribed(database, key) for key in keys if key)

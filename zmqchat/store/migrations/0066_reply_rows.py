@@ -1,8 +1,8 @@
 """Gives every saved reply one row in each of its three tables, all under its current name.
 
-Release 0.2 wrote only ``saved_reply``, and 0.3 no ``reply_details``. A reply that they renamed is
-matched to its other rows by its texts. One that they changed becomes private, since any agent could
-have made the change.
+A reply may be only in ``saved_reply``, or lack ``reply_details``. One that was renamed in only some
+tables is matched to its other rows by its texts. One that was changed without its details becomes
+private, since any agent could have made the change.
 """
 
 import hashlib

@@ -1,4 +1,4 @@
-"""Converts the conversations of release 0.1, and the case entries of 0.2."""
+"""Converts conversations from before there were cases, and case entries without ``seq``."""
 
 from typing import Any
 
@@ -31,7 +31,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
 def _queue_customers(db: Any) -> None:
     """Queue those who wrote last, in the past week, before there were cases.
 
-    The nodes of releases 0.2 to 0.12 did this at their start, unless they found the mark.
+    In a database with the mark, a node has already done this at its start.
     """
     if run_sql(db, "SELECT 1 FROM setting WHERE `key` = 'waits_marked'"):
         return

@@ -1,11 +1,11 @@
-"""Adds the code to each cause that release 0.5 or earlier stored as text only."""
+"""Adds the code to each cause that is stored as text only."""
 
 import re
 from typing import Any
 
 from zmqchat.store.migrations import run_sql
 
-# Such a node replaced a cause, but left the code of the previous one.
+# Such a cause may still have the code of the one that it replaced.
 _UNCODED = """
 SELECT id, kind, cause, failed_at FROM service_health
 WHERE failed_at IS NOT NULL AND (coded_at IS NULL OR coded_at <> failed_at)"""

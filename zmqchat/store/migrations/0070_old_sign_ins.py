@@ -1,4 +1,4 @@
-"""Revokes the sign-ins that releases 0.2 and 0.6 may have left valid."""
+"""Revokes the sign-ins that may have outlived a sign-out, or the disabling of their account."""
 
 from typing import Any
 
@@ -22,7 +22,7 @@ SELECT t.id FROM scoped_token t JOIN user u ON u.id = t.owner_id WHERE u.disable
 
 def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
     _revoke_devices(db)
-    # Releases up to 0.6 disabled an account without this. The row does not say who disabled it.
+    # An account may have been disabled without this, and its row does not show that.
     for ids in id_ranges(db, "user"):
         run_sql(db, _RAISE_VERSIONS, *ids)
     for (token_id,) in run_sql(db, _DISABLED_TOKENS):
@@ -30,10 +30,10 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
 
 
 def _revoke_devices(db: Any) -> None:
-    """Release 0.2 deleted a sign-out after a day, although a device's cookie can last a month.
+    """Old sign-outs were deleted after a day, although a device's cookie can last a month.
 
     A device may therefore have lost its sign-out, unless it was used or checked since that day.
-    Nodes up to 0.12 sign devices out if the last check is old, so it is dated in the future.
+    The last check is then dated in the future, so that no node signs devices out for its age.
     """
     now_ms = read_now_ms(db)
     devices = [row for row in run_sql(db, _LONG_LIVED, _SHORT_TTL_MS) if row[2] > now_ms]

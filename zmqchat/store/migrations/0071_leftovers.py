@@ -1,4 +1,4 @@
-"""Removes what the erasures of release 0.3, and the restores up to 0.5, left behind."""
+"""Removes the addresses of erased customers, and frees the leases that a restore left held."""
 
 import hmac
 from typing import Any

@@ -24,7 +24,7 @@ class ConversationTable(Table):
     case_version = peewee.BigIntegerField(default=0)
     entries = peewee.BigIntegerField(default=0)  # the number of case entries
     is_urgent = peewee.BooleanField(default=False)
-    waited_since = peewee.BigIntegerField(null=True)  # used only by nodes of version 0.2
+    waited_since = peewee.BigIntegerField(null=True)  # unused; old rows may have a value
     team = no_names(peewee.CharField(32, null=True, index=True))  # the team may have been deleted
     # A `TeamSource`; null after an import, and in old rows.
     team_source = no_names(peewee.CharField(16, null=True))

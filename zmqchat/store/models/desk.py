@@ -48,7 +48,7 @@ class CaseEntryTable(Table):
     create_time = peewee.BigIntegerField(index=True)
     team = no_names(peewee.CharField(32, null=True))  # the team that the case was assigned to
     reason = no_names(peewee.CharField(16, null=True))  # set for automatic changes
-    # Holds the reasons that version 0.3 does not know; in ``reason`` they would break its exports.
+    # Holds those of `ADDED_REASONS`. An entry's reason is in this column or in ``reason``.
     added_reason = no_names(peewee.CharField(16, null=True))
     by_program = peewee.BooleanField(null=True)  # true for a personal token's note, otherwise null
     # The sequence number of the last message before this entry.

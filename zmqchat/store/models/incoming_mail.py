@@ -50,7 +50,7 @@ class MailChunkTable(Table):
 
     id = peewee.BigAutoField()
     mail = peewee.ForeignKeyField(IncomingMailTable, index=False, on_delete="CASCADE")
-    # Zero-based. A packed chunk has ``~number``, so that release 0.4 can never misread it.
+    # Zero-based. A packed chunk has ``~number``, which tells it from a plain one.
     number = peewee.BigIntegerField()
     data = peewee.BlobField()
 

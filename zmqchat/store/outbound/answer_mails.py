@@ -156,7 +156,7 @@ def queue_again(
         recipient_hash = hash_recipient(transactions.erased_names.hash_name, customer, address)
         is_recent = MessageTable.create_time > now_ms - MAX_AGE_MS
         is_recent &= MessageTable.seq > ConversationTable.imported_seq
-        if had_address:  # answers that release 0.3 e-mailed have no state
+        if had_address:  # old answers have no state, although they were e-mailed
             is_recent &= table.id.is_null(False) | _has_event()
         further = fn.COALESCE(table.further_addresses, 0)
         may_follow = fn.COALESCE(table.recipient_hash, "") != recipient_hash
@@ -248,7 +248,7 @@ def fail_abandoned(transactions: Transactions, customer: str) -> Recorded:
         address = customer_profile.find(database, customer).preferred_email
         key = customer_profile.address_key(transactions.erased_names.hash_name, address)
         has_address = bool(address) and not customer_profile.is_unsubscribed(database, key)
-        # An answer that release 0.3 sent is still stored as queued.
+        # An old answer may still be stored as queued, although it was sent.
         was_due = _IS_UNREAD & (MessageTable.create_time > now_ms - MAX_AGE_MS)
         query = _select_abandoned(MessageTable.seq, table.reason, table.attempts, was_due)
         rows = fetch_rows(database, query.where(ConversationTable.customer == customer))

@@ -67,7 +67,7 @@ class MailLink(NamedTuple):
     """A valid link from an e-mail to a customer."""
 
     identity: Identity
-    address_key: str  # of the recipient; "" in the e-mails of release 0.3
+    address_key: str  # of the recipient; "" if the link is from an old e-mail
 
 
 class SignIns:

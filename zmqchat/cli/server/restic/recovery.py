@@ -50,7 +50,7 @@ class ServerRecovery:
     def plan(
         self, snapshot: ResticSnapshot, *, keep_config: bool, may_be_empty: bool
     ) -> Iterator[ServerChange]:
-        """A snapshot of release 0.5 is downloaded at once, to count its messages."""
+        """A snapshot without tags is downloaded at once, to count its messages."""
         count = snapshot.message_count
         if count is None:
             echo(f"reading and checking the backup {snapshot}")

@@ -1,7 +1,7 @@
-"""Repairs the threads in which release 0.8 ignored the ``+tag`` of a ``Reply-To``.
+"""Repairs the threads that were stored without the ``+tag`` of a ``Reply-To``.
 
-It stored mail from ``orders@market.example`` with ``Reply-To: orders+ann@market.example`` under the
-shared address, and kept the tag only in the reply route. All buyers were thus one contact.
+In them, mail from ``orders@market.example`` with ``Reply-To: orders+ann@market.example`` is under
+the shared address, and only the reply route has the tag. All buyers are thus one contact.
 
 A thread with one writer moves to the tagged address. A *mixed* thread, with several, is no single
 person's: it loses its contact, and each mail in it becomes its writer's, like a reply from a person

@@ -150,7 +150,7 @@ def _read_referred(
         database, ids, lambda to: of_anyone or to in people or arrival.has_other_tag(to)
     )
     found = [addresses.find_by_customer(database, one) for one in names]
-    # Imported mails, and those that 0.4 has stored, are not in the index.
+    # Imported mails, and those that are older than the index, are not in it.
     found += (addresses.find(database, channel, one) for one in people)
     targets = (_read_target(database, one) for one in dict.fromkeys(found) if one)
     referred = (

@@ -1,4 +1,4 @@
-"""Removes the files from originals that were stored before them, or by release 0.4.
+"""Removes the files from originals that were stored before them, or that were never packed.
 
 A chunk restores the same bytes in either form, so this can run beside readers, and be interrupted.
 """

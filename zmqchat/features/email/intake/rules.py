@@ -25,7 +25,7 @@ def is_for_team(mail: Mail, own: OwnAddresses) -> bool:
     if mail.report is not None:
         return mail.is_team_mail
     is_ours = mail.sender is not None and mail.sender.address in own
-    # A mailbox may still hold mails that release 0.3 sent, which have no mark.
+    # A mailbox may still hold old mails of ours, which have no mark.
     is_old = mail.had_token and mail.is_generated and not mail.has_form_fields
     return is_ours and (mail.is_team_mail or is_old)
 

@@ -150,7 +150,7 @@ def _withdraw(transactions: Transactions, customer: str, seqs: Iterable[int]) ->
 
 
 def _erase_answers(transactions: Transactions, customer: str, address: str) -> int:
-    """A thread in which release 0.8 merged several people has answers to each of them."""
+    """A mixed thread, which took several people for one, has answers to each of them."""
 
     def without_recipient(route: dict[str, Any]) -> None:
         if route.get("to") == address:

@@ -1,7 +1,6 @@
 """Splits HTML into tags and text, in linear time.
 
-`html.parser` takes quadratic time for unclosed tags, and raises an error for some declarations, in
-Python versions that we support.
+Unlike `html.parser`, it also replaces single tags, and leaves the rest of the markup as it is.
 """
 
 import html

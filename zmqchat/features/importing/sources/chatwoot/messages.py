@@ -122,7 +122,7 @@ class ChatwootConverter:
     def _attach_pictures(
         self, message: records.Message, pictures: list[records.File]
     ) -> Iterator[records.Message]:
-        """They have ids of their own, so that a repeated run notices those that 0.4 left out."""
+        """They have ids of their own, so that a repeated run adds those that are missing."""
         for number, file in enumerate(pictures):
             if file.id not in self._shown_files:  # quotes and signatures repeat them
                 self._shown_files.add(file.id)
