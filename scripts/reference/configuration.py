@@ -67,6 +67,7 @@ VALUES_FOOTER = """
 
 A value is read by the type of its key, so `no`, `007` and `1.10` need no quotes as a text. Quote a
 value that begins with `#`, `*`, `[` or `{`, or that contains ` #` or `: `, such as `"#2f6b3a"`.
+Numbers are decimal: `030` is 30, and `1:30` and `0x1E` are errors.
 Save the file as UTF-8, or as UTF-16 with a byte-order mark.
 
 These values are valid, but probably not what you mean. Nodes log a warning with the line when they
@@ -74,8 +75,6 @@ start, and `zmqchat config check` and `zmqchat doctor` list it.
 
 | Written | Read as | Write |
 |---|---|---|
-| `files_days: 030` | 24, an octal number | `30` |
-| `reaction_s: 1:30` | 90, in base 60 | `90` |
 | `mon: 9:00-5:00` | until the next morning; the API refuses it | `9:00-17:00` or `09:00-05:00` |
 | `colour: #2f6b3a` | no value, and a comment | `"#2f6b3a"` |
 | `name: Shop #1` | `Shop`, and a comment | `"Shop #1"` |

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from zmqchat.config import load
-from zmqchat.config.scalars import read_document
+from zmqchat.config.scalars import parse_variable, read_document
 from zmqchat.config.text_file import MAX_FILE_BYTES
 from zmqchat.errors import ConfigError
 
@@ -52,6 +52,12 @@ def test_text_is_taken_as_written(read, text):
         (f"{LOOK}name: Shop  # the first", "look.name", "Shop"),
         (f"{LOOK}name: 'Shop #1' #sic", "look.name", "Shop #1"),
         (f"{LOOK}colour:  # none yet", "look.colour", None),
+        ("retention: {files_days: 030}", "retention.files_days", 30),
+        ("retention: {files_days: 0_30}", "retention.files_days", 30),
+        ("mail: {after_s: 060}", "mail.after_s", 60),
+        ("mail: {after_s: 1_000.5}", "mail.after_s", 1000.5),
+        ("mail: {after_s: 60.}", "mail.after_s", 60),
+        ("mail: {after_s: 1.5e+3}", "mail.after_s", 1500),
         ("retention: {files_days: 090}", "retention.files_days", 90),
         ("retention: {files_days: 007}", "retention.files_days", 7),
         ("retention: {files_days: '030'}", "retention.files_days", 30),
@@ -76,14 +82,6 @@ def test_value_is_converted_by_the_schema(read, text, path, value):
     ("text", "path", "value", "warning"),
     [
         (
-            "retention:\n  files_days: 030", "retention.files_days", 24,
-            "line 3: retention.files_days: 030 is read as the octal number 24; write 30 or 24",
-        ),
-        (
-            "routing:\n  reaction_s: 1:30", "routing.reaction_s", 90,
-            "line 3: routing.reaction_s: 1:30 is read in base 60, as 90; write a plain number",
-        ),
-        (
             f"{LOOK}colour: #2f6b3a", "look.colour", None,
             "line 6: auth.sites[0].look.colour: #2f6b3a is ignored as a comment; put the whole",
         ),
@@ -103,6 +101,11 @@ def test_surprising_value_is_accepted_with_a_warning(read, text, path, value, wa
     actual, (line,) = read(text, path)
     assert actual == value
     assert warning in line
+
+
+def test_number_in_a_variable_with_yaml_is_decimal():
+    teams = parse_variable("ZMQCHAT_TEAMS", "[{id: 030, targets: {chat_s: 060}}]", "teams")
+    assert teams == ([{"id": "030", "targets": {"chat_s": 60}}], [])
 
 
 def test_import_ignores_leading_zeros(tmp_path):
@@ -135,6 +138,10 @@ def nested_aliases(first, repeat):
         ("sso:\n  admin_groups:\n  - #admins", "line 4: sso.admin_groups[0]: #admins is ignored"),
         ("support: {hours: {mon: 9:00}}", "got 9:00"),
         ('mail: {name: "\\ud83d"}', "line 2, column 14: a character is not UTF-8"),
+        ("routing:\n  reaction_s: 1:30", "got 1:30"),
+        ("mail:\n  after_s: 1:30.5", "got 1:30.5"),
+        ("retention: {files_days: 0x1E}", "got 0x1E"),
+        ("retention: {files_days: 0b11}", "got 0b11"),
         ("mail: {after_s: !!bool x}", "expected a number"),
         (nested_aliases("x", "[*, *, *, *, *]"), "more than 100,000 keys and values"),
         (nested_aliases("{k: 1}", "{<<: [*, *, *, *, *]}"), "more than 100,000 keys and values"),

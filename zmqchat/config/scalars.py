@@ -1,8 +1,8 @@
 """Converts the scalars of a YAML file or a variable to the types that the schema expects.
 
-A text key gets the text as written, so `no`, `007` and `1.10` need no quotes. Where YAML's own
-reading of a value is valid but surprising, it still applies, with a warning: existing files
-must keep their meaning.
+A text key gets the text as written, so `no`, `007` and `1.10` need no quotes. A number is always
+decimal, although YAML reads `030` as 24 and `1:30` as 90. A value that is valid but surprising gets
+a warning.
 """
 
 import re
@@ -19,9 +19,9 @@ from zmqchat.config.values import format_value, is_valid, normalize
 from zmqchat.config.yaml_file import WIDE_SPACE, Scalar, find_typo_in_line, parse_yaml, read_yaml
 from zmqchat.errors import ConfigError
 
-_WHOLE_NUMBER = re.compile(r"[+-]?[0-9]{1,20}")
-_FRACTION = re.compile(r"[+-]?[0-9]{0,20}\.[0-9]{1,20}")
-_OCTAL = re.compile(r"[+-]?0[0-7_]+")
+_DIGITS = "[0-9][0-9_]{0,25}"
+_WHOLE_NUMBER = re.compile(rf"[+-]?{_DIGITS}")
+_FRACTION = re.compile(rf"[+-]?(?:{_DIGITS}\.|(?:{_DIGITS})?\.{_DIGITS})(?:[eE][+-]?[0-9]+)?")
 _UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # as `os.environ` represents it
 # YAML starts a comment only at a plain # after a plain space.
 _KEPT_COMMENT = re.compile(r"(?:(?<=[^\S \t\n])#|(?<!\S)＃).*")
@@ -44,8 +44,7 @@ def read_document(
 ) -> Document:
     """Read a file in the layout of nodes.yaml; raise `ConfigError` if it is not valid YAML.
 
-    In an import, an empty value is an error, since it would reset a setting, and a leading zero
-    has no effect.
+    In an import, an empty value is an error, since it would reset a setting.
     """
     converter = _Converter(str(file), is_import=is_import)
     return Document(
@@ -131,10 +130,8 @@ class _Converter:
             self._warn(scalar, path, f"{problem}; {advice}")
         if guess is None or key is _UNKNOWN_KEY:
             return guess
-        if not is_valid(normalize(guess, key), key):
+        if key.range is not None or not is_valid(normalize(guess, key), key):
             return _by_type(text, key)
-        if self._is_import and key.range is not None and _OCTAL.fullmatch(text):
-            return int(text.replace("_", ""))
         if self._is_import and key.value_format is formats.PAGE_PREFIX:
             return guess  # parsed as in a form
         if surprise := _describe_surprise(scalar, key):
@@ -184,15 +181,9 @@ def _find_key(key: KeySpec, path: str) -> KeySpec:
 def _describe_surprise(scalar: Scalar, key: KeySpec) -> str | None:
     """Describe how a valid value differs from its text, if it does."""
     text, value = scalar.text.strip(), normalize(scalar.guess, key)
-    if key.range is not None and _OCTAL.fullmatch(text):
-        decimal = int(text.replace("_", ""))
-        if value != decimal:
-            return f"{text} is read as the octal number {value}; write {decimal} or {value}"
-    elif key.range is not None and ":" in text:
-        return f"{text} is read in base 60, as {value}; write a plain number"
-    elif key.value_format in (formats.TITLE, formats.TEXT) and value != text:
+    if key.value_format in (formats.TITLE, formats.TEXT) and value != text:
         return f"{format_value(text)} is read as {format_value(value)}"
-    elif key.value_format is formats.PAGE_PREFIX and "*" in text:
+    if key.value_format is formats.PAGE_PREFIX and "*" in text:
         return "* is not a wildcard; a rule matches every page that starts with it"
     return _describe_hours(text, key)
 
@@ -210,7 +201,7 @@ def _by_type(written: str, key: KeySpec) -> object:
     if key.value_type in (bool, bool | None):
         return _BOOLEANS.get(text.lower(), written)
     if key.range is not None and _WHOLE_NUMBER.fullmatch(text):
-        return int(text)
+        return int(text.replace("_", ""))
     if float in (key.value_type, *get_args(key.value_type)) and _FRACTION.fullmatch(text):
-        return float(text)
+        return float(text.replace("_", ""))
     return written
