@@ -113,7 +113,7 @@ class QuietCluster(Cluster):
         return (conversation, audience) not in self.nowhere
 
 
-class Node:
+class Node(Chat):
     """One of two nodes that share a database; tests start its periodic tasks."""
 
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
@@ -122,9 +122,8 @@ class Node:
         settings = LiveSettings(
             sources, store, lambda: bus.publish_control(DatabaseChanged(RELOAD_JOB))
         )
-        # Not a base class, since a compiled class cannot be subclassed.
         now_ms = store.time.now_ms
-        self._chat = Chat(settings, store, bus, self.quiet, SECRET, random.Random(1), now_ms=now_ms)
+        super().__init__(settings, store, bus, self.quiet, SECRET, random.Random(1), now_ms=now_ms)
         self.settings = settings
         self.store = store
         self.bus = bus
@@ -132,9 +131,6 @@ class Node:
         self._loops = Tasks()
         self.tasks: list[PeriodicTask] = []  # those that `repeat` has started
         self._sessions = 0
-
-    def __getattr__(self, name: str):
-        return getattr(self._chat, name)
 
     def repeat(self, part: PeriodicTask, *, has_timer: bool = False) -> None:
         """Start a periodic task. It needs its timer only in a test of that timer."""

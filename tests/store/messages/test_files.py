@@ -168,7 +168,7 @@ async def test_attachments_cost_two_statements_per_batch(db: TempDatabase) -> No
                         ),
                         print,
                         0,
-                        message_id=2**40 + n,
+                        id=2**40 + n,
                     )
                     for n in range(32)
                 ]

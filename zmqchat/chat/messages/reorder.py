@@ -7,6 +7,7 @@
   therefore read from the store only when it is older than the reorder window.
 """
 
+import dataclasses
 from collections.abc import Iterable, Sequence
 from operator import itemgetter
 from typing import NamedTuple
@@ -24,15 +25,13 @@ class Gap(NamedTuple):
     last: int
 
 
-class _Buffer[T]:  # not a dataclass: mypyc cannot compile generic ones
-    __slots__ = ("buffered", "highest", "highest_at_read", "next_seq", "pending_read")
-
-    def __init__(self) -> None:
-        self.next_seq = 0  # the next seq to deliver, or 0 if the start is not known yet
-        self.buffered: dict[int, T] = {}
-        self.highest = 0  # the highest known seq, buffered or not
-        self.pending_read: Gap | None = None
-        self.highest_at_read = 0  # the value of `highest` when the last read began
+@dataclasses.dataclass(slots=True)
+class _Buffer[T]:
+    next_seq: int = 0  # the next seq to deliver, or 0 if the start is not known yet
+    buffered: dict[int, T] = dataclasses.field(default_factory=dict)
+    highest: int = 0  # the highest known seq, buffered or not
+    pending_read: Gap | None = None
+    highest_at_read: int = 0  # the value of `highest` when the last read began
 
 
 class ReorderBuffers[T]:

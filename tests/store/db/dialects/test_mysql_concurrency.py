@@ -65,7 +65,7 @@ async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
                 draft(written, "hi", agent="Ann", login_epoch=1),
                 print,
                 0,
-                message_id=2**40 + number,
+                id=2**40 + number,
             ),
             LoginJob(written, "s", False, 1, 1, print, 0),
             ReadMarkJob(read, Side.DESK, 1, print, 0),
@@ -93,7 +93,7 @@ async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
         dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         with database.connection_context(), database.atomic():
-            jobs: list[Job] = [MessageJob(draft("u1", "hi"), print, 0, message_id=2**40)]
+            jobs: list[Job] = [MessageJob(draft("u1", "hi"), print, 0, id=2**40)]
             batch = Batch(jobs, database, StoreRules(), store.name_hash)
             batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
             erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, db, "u1"))
