@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-USER_EXTRAS = ("compile", "mysql", "s3", "suggest")
+USER_EXTRAS = ("mysql", "s3", "suggest")
 
 
 def read_requirements() -> list[str]:

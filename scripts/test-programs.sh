@@ -51,8 +51,6 @@ missing_for_quick_tests() {
 }
 
 missing_for_long_tests() {
-    has gcc || echo gcc libc6-dev
-    has '/usr/include/python3*/Python.h' || echo python3-dev
     has '/usr/share/fonts/*/noto*/NotoSansCJK*' || echo fonts-noto-cjk
     has '/usr/share/fonts/*/dejavu/DejaVuSans.*' || echo fonts-dejavu-core # Arabic
     has '/usr/share/fonts/*/tlwg/Loma.*' || echo fonts-tlwg-loma-otf # Thai

@@ -3,7 +3,6 @@
 import contextlib
 import ctypes
 import functools
-import importlib.util
 import logging
 import os
 import resource
@@ -156,12 +155,3 @@ def notify_while_starting() -> None:
 
     if os.environ.get("NOTIFY_SOCKET"):
         threading.Thread(target=send_heartbeats, name="starting", daemon=True).start()
-
-
-def is_compiled() -> bool:
-    """Whether this build was compiled with mypyc; see setup.py."""
-    return importlib.util.find_spec("zmqchat.hot_path__mypyc") is not None
-
-
-def describe_build(version: str, *, compiled: bool) -> str:
-    return f"{version} (compiled)" if compiled else version

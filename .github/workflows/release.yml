@@ -20,12 +20,7 @@ jobs:
       command: ${{ matrix.command }}
 
   build:
-    strategy:
-      matrix:
-        include:
-          - { runner: ubuntu-24.04, files: "*", builds-manual: true }
-          - { runner: ubuntu-24.04-arm, files: "*aarch64.whl" }
-    runs-on: ${{ matrix.runner }}
+    runs-on: ubuntu-24.04
     container: python:3.14-bookworm
     steps:
       - uses: actions/checkout@v7
@@ -38,13 +33,11 @@ jobs:
       - run: scripts/release --build-only "${GITHUB_REF_NAME#v}" && mv dist/* packages
       - uses: actions/upload-artifact@v7
         with:
-          name: packages-${{ matrix.runner }}
-          path: packages/${{ matrix.files }}
+          name: packages
+          path: packages
           if-no-files-found: error
-      - if: matrix.builds-manual
-        run: scripts/docs
-      - if: matrix.builds-manual
-        uses: actions/upload-pages-artifact@v5
+      - run: scripts/docs
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
           retention-days: 30 # publishing may wait for an approval
@@ -75,8 +68,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with:
-          pattern: packages-*
-          merge-multiple: true
+          name: packages
       - run: mkdir dist && mv zmqchat-[0-9]* dist # not the npm package, zmqchat-client
       - uses: pypa/gh-action-pypi-publish@release/v1
 
@@ -88,12 +80,10 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with:
-          pattern: packages-*
-          merge-multiple: true
+          name: packages
       - env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          sha256sum -- *aarch64.whl >>SHA256SUMS
           sha256sum --check SHA256SUMS
           changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
           gh release create "$GITHUB_REF_NAME" ./* --repo "$GITHUB_REPOSITORY" --verify-tag \

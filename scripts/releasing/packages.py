@@ -18,40 +18,27 @@ PIP_OPTIONS = ("--no-deps", "--no-index", "--no-build-isolation", "--no-cache-di
 def build_packages(source: Path, version: Version, scratch: Path) -> Path:
     """Build all files, and return their folder, which is in ``scratch``."""
     output = scratch / "output"
-    print("Building the sdist and the plain wheel", flush=True)
-    python("-c", BUILD_SDIST, output, cwd=source, ZMQCHAT_COMPILE="0")
+    print("Building the sdist and the wheel", flush=True)
+    python("-c", BUILD_SDIST, output, cwd=source)
     (sdist,) = output.iterdir()
-    plain = _build_wheel(sdist, output, is_compiled=False)
-    project = _try_wheel(plain, scratch / "plain", f"{version}")
+    python("-m", "pip", "wheel", *PIP_OPTIONS, "--wheel-dir", output, sdist, cwd=output)
+    (wheel,) = output.glob("*.whl")
+    project = _try_wheel(wheel, scratch / "unpacked", version)
     (output / "DEPENDENCIES.md").write_text(describe_dependencies(project), "utf-8")
     shutil.copy(source / "constraints.txt", output)
 
     print("Packing the JavaScript client", flush=True)
     script("pack-client", output, source)
-
-    print("Compiling the second wheel, which takes a few minutes", flush=True)
-    native = _build_wheel(sdist, scratch / "native", is_compiled=True)
-    # PyPI accepts a Linux wheel only if its name says which C library it needs.
-    python("-m", "auditwheel", "repair", "--wheel-dir", output, native, cwd=scratch)
-    (compiled,) = set(output.glob("*.whl")) - {plain}
-    _try_wheel(compiled, scratch / "compiled", f"{version} (compiled)")
     _write_checksums(output)
     return output
 
 
-def _build_wheel(sdist: Path, folder: Path, *, is_compiled: bool) -> Path:
-    command = ("-m", "pip", "wheel", *PIP_OPTIONS, "--wheel-dir", folder, sdist)
-    python(*command, cwd=sdist.parent, ZMQCHAT_COMPILE=str(int(is_compiled)))
-    (wheel,) = folder.glob("*.whl")
-    return wheel
-
-
-def _try_wheel(wheel: Path, folder: Path, expected: str) -> Distribution:
+def _try_wheel(wheel: Path, folder: Path, version: Version) -> Distribution:
     """Unpack a wheel, and check the version that its command prints."""
     shutil.unpack_archive(wheel, folder, "zip")
     printed = python("-m", "zmqchat", "--version", cwd=folder)
-    if not printed.endswith(f" {expected}"):
-        raise ClickException(f"{wheel.name} prints {printed!r} instead of version {expected}")
+    if not printed.endswith(f" {version}"):
+        raise ClickException(f"{wheel.name} prints {printed!r} instead of version {version}")
     return Distribution.at(next(folder.glob("*.dist-info")))
 
 

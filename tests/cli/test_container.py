@@ -88,11 +88,6 @@ def test_dockerfile_has_the_images_port_and_a_numeric_user():
     assert {f"EXPOSE {image.PORT}", f"USER {image.USER_ID}"} <= set(lines)
 
 
-def test_dockerfile_defaults_to_the_plain_build():
-    """The compiled build is tested only with --all."""
-    assert "ARG COMPILE=0" in (ROOT / "docs/deploy/Dockerfile").read_text().splitlines()
-
-
 @pytest.mark.parametrize(
     ("http", "is_joining", "acme", "remedy"),
     [

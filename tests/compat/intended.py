@@ -7,7 +7,8 @@ CONFIG_KEYS = []
 METRICS = set()
 ROUTES = []
 PARAMETERS = []  # as ROUTE?NAME
-FIELDS = {}  # those that are gone, by a pattern for the routes that had them
+# Those that are gone, by a pattern for the routes that had them.
+FIELDS = {"/api/(node|cluster)$": {"compiled"}}
 RECOUNTED = {}  # the fields that stay but are counted differently, by their route
 
 

@@ -38,7 +38,7 @@ def build_sdist(source: Path) -> Path:
     return source / "dist" / f"zmqchat-{__version__}.tar.gz"
 
 
-def install_release(folder: Path, **build_env: str) -> Path:
+def install_release(folder: Path) -> Path:
     """Build and install a release; return the folder of its executables.
 
     Only its dependencies come from the test environment.
@@ -49,7 +49,7 @@ def install_release(folder: Path, **build_env: str) -> Path:
     unpacked = folder / f"zmqchat-{__version__}"
     assert not ours - files_of(unpacked), "the sdist is not complete"
     build = (*PIP, "wheel", "--no-deps", "--no-index", "--no-build-isolation")
-    run(*build, "--wheel-dir", folder, unpacked, cwd=folder, **build_env)
+    run(*build, "--wheel-dir", folder, unpacked, cwd=folder)
     (wheel,) = folder.glob("*.whl")
     run(sys.executable, "-m", "venv", "--without-pip", folder / "venv", cwd=folder)
     python = folder / "venv" / "bin" / "python"

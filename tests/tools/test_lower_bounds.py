@@ -9,7 +9,6 @@ install_requires =
     http-ece>=1.2; sys_platform != "win32"
     tzdata
 [options.extras_require]
-compile =
 mysql = PyMySQL[rsa]>=1.2,<1.3
 s3 =
 suggest =

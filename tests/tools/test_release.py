@@ -22,29 +22,27 @@ FILES = {
     ".gitignore": "dist/\n*.db\n__pycache__/\n",
     "CHANGELOG.md": "# Changelog\n\n## Unreleased\n\n### Added\n- More.\n\n## 1.0.0 - 2020-01-01\n",
     "LICENSE": "MIT",
-    "MANIFEST.in": "include *.c *.db *.md\n",
+    "MANIFEST.in": "include *.db *.md\n",
     "README.md": "tar xf zmqchat-1.1.0.tar.gz\n",
     "SECURITY.md": (ROOT / "SECURITY.md").read_text(),
     "constraints.txt": "",
     "customers.db": "ignored by git",
-    "fast.c": '#include <stdio.h>\nint greet(void) { return puts("hello"); }\n',
     "pyproject.toml": (ROOT / "pyproject.toml").read_text(),
-    "setup.cfg": "[metadata]\nname = zmqchat\nversion = attr: zmqchat.__version__\n",
-    "setup.py": """
-import os
-from setuptools import Extension, setup
-modules = [Extension("zmqchat.fast", ["fast.c"])] * int(os.environ["ZMQCHAT_COMPILE"])
-setup(packages=["zmqchat"], install_requires=["rich"], ext_modules=modules)
+    "setup.cfg": """
+[metadata]
+name = zmqchat
+version = attr: zmqchat.__version__
+[options]
+packages = zmqchat
+install_requires = rich
 """,
     "zmqchat/__init__.py": '__version__ = "1.1.0.dev0"\n',
     "zmqchat/__main__.py": """
-from importlib.util import find_spec
 from zmqchat import __version__
-print("zmqchat", __version__, "(compiled)" if find_spec("zmqchat.fast") else "")
+print("zmqchat", __version__)
 """,
     "zmqchat/pages/client/client.js": "export class Client {}",
 }
-needs_gcc = pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is missing")
 in_project = pytest.mark.usefixtures("_project")
 
 
@@ -113,9 +111,9 @@ def test_our_changelog_and_policy_take_two_releases(tmp_path):
         ("git switch --detach", "1.1.0", "switch to a branch"),
         ("mkdir -p dist/1.1.0", "1.1.0", "dist/1.1.0 already exists"),
         ("sed -i 5,6d CHANGELOG.md; git commit -am empty", "1.1.0", "lists the changes"),
-        ("echo 1/0 >setup.py; git commit -am break", "1.1.0", "ZeroDivisionError"),
+        ("echo 1/0 >zmqchat/__main__.py; git commit -am break", "1.1.0", "ZeroDivisionError"),
         (
-            "echo 'import os; os.kill(os.getppid(), 15)' >setup.py; git commit -am interrupt",
+            "echo 'import os; os.kill(os.getppid(), 15)' >zmqchat/__main__.py; git commit -am stop",
             "1.1.0",
             "Aborted",
         ),
@@ -128,7 +126,6 @@ def test_failure_changes_nothing(preparation, arguments, message):
 
 
 @in_project
-@needs_gcc
 @pytest.mark.large
 def test_failure_of_the_last_step_removes_tag_and_files():
     Path(".git/index.lock").touch()
@@ -136,7 +133,6 @@ def test_failure_of_the_last_step_removes_tag_and_files():
 
 
 @in_project
-@needs_gcc
 @pytest.mark.large
 def test_release_is_tagged_and_can_be_rebuilt():
     done = release("2.0.0")
@@ -150,11 +146,11 @@ def test_release_is_tagged_and_can_be_rebuilt():
         assert "zmqchat-2.0.0/customers.db" not in sdist.getnames()
     verify = "cd dist/2.0.0 && sha256sum --check SHA256SUMS"
     verified = shell(verify)
-    assert all(name in verified for name in ("manylinux", "none-any", "tar.gz", "DEPENDENCIES"))
+    assert all(name in verified for name in ("none-any", "tar.gz", "DEPENDENCIES"))
     assert "zmqchat-client-2.0.0.tgz" in verified
     workflow = (ROOT / ".github/workflows/release.yml").read_text()
     for_pypi = Path("dist/2.0.0").glob(re.search(r"mv (\S+) dist", workflow)[1])
-    assert sorted(file.suffix for file in for_pypi) == [".gz", ".whl", ".whl"]
+    assert sorted(file.suffix for file in for_pypi) == [".gz", ".whl"]
 
     shell("rm -r dist && git switch --detach")
     assert release("2.0.0", "--build-only").returncode == 0

@@ -50,11 +50,7 @@ from zmqchat.config.sections.data import Masking
 from zmqchat.errors import ConfigError, NodeReplaced, ZmqchatError
 from zmqchat.file_access import describe_os_error, match_directory_owner
 from zmqchat.log import configure_logging
-from zmqchat.process import (
-    EXIT_REPLACED,
-    describe_build,
-    is_compiled,
-)
+from zmqchat.process import EXIT_REPLACED
 from zmqchat.protocol.client_events import Recipients
 from zmqchat.service_account import rights_for
 
@@ -105,9 +101,7 @@ def _one_line(text: str) -> str:
 
 
 @click.group(cls=SectionedGroup, context_settings={"help_option_names": ["-h", "--help"]})
-@click.version_option(
-    describe_build(__version__, compiled=is_compiled()), message="%(prog)s %(version)s"
-)
+@click.version_option(__version__, message="%(prog)s %(version)s")
 def commands() -> None:
     """Run a live support chat on a cluster of nodes, without a broker."""
     configure_logging(level=logging.WARNING)  # nodes and forwarders set their own level

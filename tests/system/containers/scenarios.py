@@ -70,7 +70,7 @@ def for_cluster(commands):
 
 def one_command():
     start, back_up, restore = read_commands("One command")
-    build, run_container, _ = start.splitlines()
+    _, run_container, _ = start.splitlines()
     visitor = ReturningVisitor()
     try:
         run("cd new\n" + start.replace(" --follow", ""))
@@ -96,13 +96,8 @@ def one_command():
         assert "uid 10001" in refused.stdout
         declared = run("docker inspect -f '{{.Config.Volumes}} {{.Config.ExposedPorts}}' zmqchat")
         assert re.search("/var/lib/zmqchat.*8000/tcp", declared)
-        assert "(compiled)" not in run("docker run --rm zmqchat --version")
-        build = build.replace("--tag zmqchat", "--tag zmqchat:compiled --build-arg COMPILE=1")
-        run(f"cd new\n{build}")
-        assert "(compiled)" in run("docker run --rm zmqchat:compiled --version")
     finally:
         attempt("docker rm --force chat; docker volume rm data")
-        attempt("docker rmi --no-prune zmqchat:compiled")
 
 
 def one_node():
@@ -156,7 +151,6 @@ def cluster():
 def upgrade():
     (start,) = read_commands("One node", "old")
     (update,) = read_commands("Upgrade")
-    run("sed -i s/COMPILE=1/COMPILE=0/ old/docs/deploy/Dockerfile")  # saves minutes
     version = "docker compose exec chat zmqchat --version"
     visitor = ReturningVisitor()
     with machine.authority("old/docs/deploy"), compose_project("old"):

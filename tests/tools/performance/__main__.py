@@ -20,7 +20,7 @@ from tests.tools.performance import parts, tables
 
 @click.command()
 @click.argument("folder", type=click.Path(file_okay=False, resolve_path=True, path_type=Path))
-@click.option("--prepare", is_flag=True, help="Only compile, and generate the large database.")
+@click.option("--prepare", is_flag=True, help="Only generate the large database.")
 @click.option(
     "--only",
     type=click.Choice(list(parts.PARTS)),
@@ -44,13 +44,13 @@ def main(folder: Path, prepare: bool, only: Sequence[str], write: bool) -> None:
     commit = _git("rev-parse", "--short=8", "HEAD")
     kept = folder / f"code-{_hash_of('zmqchat')}"
     kept.mkdir(parents=True, exist_ok=True)
-    compiled, stores = kept / "compiled", folder / f"schema-{_hash_of('zmqchat/store/migrations')}"
+    stores = folder / f"schema-{_hash_of('zmqchat/store/migrations')}"
     if prepare or not only:
         with _timed("prepare"):
-            parts.prepare(compiled, stores)
+            parts.prepare(stores)
     if prepare:
         return
-    result = _measure(only or list(parts.PARTS), kept, partial(parts.Folders, compiled, stores))
+    result = _measure(only or list(parts.PARTS), kept, partial(parts.Folders, stores))
     if only:
         print(*report.table(result), sep="\n")
         return

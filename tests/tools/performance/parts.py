@@ -2,20 +2,17 @@
 
 import asyncio
 import json
-import shutil
 import statistics
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.wheels import install_release
 from tests.tools.bench.alternation import alternate
-from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.builds import CHECKOUT
 from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench
 from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
@@ -27,7 +24,7 @@ from tests.tools.performance.tables import FAILOVERS, PLAN
 from tests.tools.restarts import scenario
 
 RUNS = 3
-SPEED_RUNS = 5  # the builds differ by little more than the noise
+SPEED_RUNS = 5  # the servers differ by little more than the noise
 CONVERSATIONS = 200_000
 SETTINGS = Settings(seconds=3)
 
@@ -35,29 +32,17 @@ SETTINGS = Settings(seconds=3)
 class Folders(NamedTuple):
     """Where a part finds and puts its files."""
 
-    compiled: Path
     stores: Path
     scratch: Path
 
 
-def prepare(compiled: Path, stores: Path) -> None:
-    """Compile the build and generate the large database, side by side, unless they exist."""
-    with ThreadPoolExecutor() as pool:
-        compiling = pool.submit(_compile_once, compiled)
-        history_file(stores, CONVERSATIONS)
-        compiling.result()
-
-
-def _compile_once(folder: Path) -> Build:
-    if not (complete := folder / "complete").exists():
-        shutil.rmtree(folder, ignore_errors=True)
-        install_release(folder, ZMQCHAT_COMPILE="1")
-        complete.touch()
-    return Build("compiled", str(folder / "venv/bin/python"))
+def prepare(stores: Path) -> None:
+    """Generate the large database, unless it exists."""
+    history_file(stores, CONVERSATIONS)
 
 
 def speed(folders: Folders) -> list[Run]:
-    builds = [CHECKOUT, _compile_once(folders.compiled), *PEERS]
+    builds = [CHECKOUT, *PEERS]
     return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, SPEED_RUNS)
 
 

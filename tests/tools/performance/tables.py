@@ -42,7 +42,6 @@ TABLES: dict[str, Rows] = {
     "speed": (
         ("Messages per CPU second", "Burst", "Steady", "Socket to socket when steady, median"),
         _speed("zmqchat", ""),
-        _speed("zmqchat, compiled", "compiled_"),
         _speed("Node.js", "socketio_search_"),
         _speed("Node.js, tuned", "socketio_spaced_"),
     ),

@@ -31,7 +31,6 @@ from zmqchat.cli.terminal import echo
 from zmqchat.config.changes import describe_changes
 from zmqchat.config.joining import host_node_name
 from zmqchat.errors import StartError
-from zmqchat.process import describe_build
 from zmqchat.timeouts import scaled
 
 if TYPE_CHECKING:
@@ -200,7 +199,7 @@ def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[s
     return (
         report.name,
         node.state,
-        describe_build(node.version, compiled=node.compiled),
+        node.version,
         uptime,
         str(node.customers),
         str(node.agents),

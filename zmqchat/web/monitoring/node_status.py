@@ -19,7 +19,7 @@ from zmqchat.config.changes import FileState, WatchedFile
 from zmqchat.config.site_hours import is_open
 from zmqchat.errors import StoreUnavailable
 from zmqchat.mesh.bus import Bus
-from zmqchat.process import count_open_files, file_limit, is_compiled
+from zmqchat.process import count_open_files, file_limit
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
@@ -72,7 +72,6 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
-    compiled: bool = False  # whether the node runs the compiled build
     services: list[ServiceHealth] = []
     setting_problems: list[str] = []  # stored settings that the node cannot use
     secret_fingerprints: list[str] = []  # of its cluster secret, and of a previous one
@@ -200,7 +199,6 @@ class NodeMonitor:
         findings = self.findings
         return NodeStatus(
             version=__version__,
-            compiled=is_compiled(),
             state=cluster.state.name.lower(),
             config=self._config_hashes,
             customers=len(chat.hub) - agents,

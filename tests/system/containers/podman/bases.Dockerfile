@@ -18,7 +18,6 @@ RUN --mount=type=bind,source=packages,target=/mnt mkdir -p /packages/partial && 
     cp $(apt-get -qq install --print-uris restic openssh-client | cut -d ' ' -f 2) /packages
 
 FROM slim AS python
-RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install gcc libc6-dev
 COPY wheels /supplies
 RUN printf '[global]\nno-index = yes\nfind-links = /supplies\ncompile = no\n' >/etc/pip.conf
 
