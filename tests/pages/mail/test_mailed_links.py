@@ -193,11 +193,27 @@ def test_an_expired_link_leads_to_the_chat(windows, staff):
     page = windows.page(rating_link(staff, "v-0123456789abcdef", exp=1))
     page.get_by_role("button", name="Send").click()
     expect(page.get_by_role("heading", name="This link has expired")).to_be_focused()
-    page.get_by_role("button", name="Start a new conversation").click()
+    page.get_by_role("button", name="Write to us").click()
     expect(CustomerPage(page).box).to_be_visible()
     page.goto(rating_link(staff, "v-0123456789abcdef").partition("&")[0][:-5])  # cut off
     expect(page.get_by_role("heading", name="or is incomplete")).to_be_visible()
-    expect(page.get_by_role("button", name="Continue in the chat")).to_be_visible()
+    expect(page.get_by_role("button", name="Write to us")).to_be_visible()
+
+
+def test_an_ended_link_says_that_it_opens_no_conversation(windows, staff):
+    ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
+    link = rating_link(staff, ina.user).partition("&")[0]
+    with staff.transactions() as transactions:
+        forgetting.forget(transactions, ina.user, is_visitor=True)
+    windows.expected_error = re.compile("status of 401")
+    page = windows.page(link)
+    page.get_by_role("button", name="Continue", exact=True).click()
+    expect(page.get_by_role("heading", name="no longer opens a conversation")).to_be_focused()
+    page.get_by_role("button", name="Write to us").click()
+    customer = CustomerPage(page)
+    customer.say("A new question")
+    customer.sees("A new question")
+    assert customer.identity["user"] != ina.user
 
 
 def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff):
