@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from zmqchat.web.assets.bundle import PAGES_DIR, read_minified
+from tests.pages.templates import HTML
+from zmqchat.web.assets.bundle import PAGES_DIR, client_script, page_script, read_minified
+from zmqchat.web.assets.widget_bundle import card_script, widget_script
 
 pytestmark = [pytest.mark.long, pytest.mark.programs("node")]
 
@@ -81,7 +83,21 @@ OPTIONAL_IN_STYLES = [
 ]
 
 
-def find_missing(folder: Path, tmp_path: Path) -> dict[str, list[str]]:
+def remove_style(script: str, sheet: str) -> str:
+    """It is checked as a file. In a script, its declarations would be taken for selectors."""
+    return script.replace(json.dumps(read_minified(PAGES_DIR / "widget" / sheet).decode()), '""')
+
+
+def build_bundles() -> dict[str, str]:
+    """The minifier writes their syntax, so it could be newer than that of the modules."""
+    return {f"page-{page}.js": page_script(page, "").decode() for page in HTML} | {
+        "client.js": client_script("").decode(),
+        "widget.js": remove_style(widget_script(""), "widget.css"),
+        "widget-card.js": remove_style(card_script(""), "widget-card.css"),
+    }
+
+
+def find_missing(folder: Path, tmp_path: Path, bundles: dict[str, str]) -> dict[str, list[str]]:
     """Return the features that one of the browsers lacks, with the files that use them."""
     if not (TOOLS / "node_modules/@mdn").is_dir():
         pytest.skip("MDN's data is missing; scripts/javascript installs it")
@@ -89,7 +105,8 @@ def find_missing(folder: Path, tmp_path: Path) -> dict[str, list[str]]:
     files = [*modules, *folder.rglob("*.css")]
     job = {
         "browsers": BROWSERS,
-        "served": {str(path): read_minified(path).decode() for path in files},
+        "served": {str(path): read_minified(path).decode() for path in files}
+        | {str(folder / name): script for name, script in bundles.items()},
         "modules": list(map(str, modules)),
     }
     (tmp_path / "job.json").write_text(json.dumps(job))
@@ -104,7 +121,7 @@ def test_the_pages_need_nothing_newer(tmp_path: Path) -> None:
     optional = {(feature, "*.css") for feature in OPTIONAL_IN_STYLES}
     optional |= {(key, name) for key, names in OPTIONAL_IN_SCRIPTS.items() for name in names}
     needed, used = [], set()
-    for feature, names in find_missing(PAGES_DIR, tmp_path).items():
+    for feature, names in find_missing(PAGES_DIR, tmp_path, build_bundles()).items():
         for name in names:
             excuses = {
                 key
@@ -135,7 +152,7 @@ def test_newer_features_are_found_and_older_ones_pass(tmp_path: Path) -> None:
     }
     for name, text in files.items():
         (tmp_path / name).write_text(text)
-    assert find_missing(tmp_path, tmp_path) == {
+    assert find_missing(tmp_path, tmp_path, {"bundle.js": "/(?<=a)b/"}) == {
         "a list with a newer selector that is not inside :is()": ["new.css"],
         "api.AbortSignal.timeout_static": ["new.js"],
         "api.HTMLFormElement.requestSubmit": ["new.js"],
@@ -147,5 +164,5 @@ def test_newer_features_are_found_and_older_ones_pass(tmp_path: Path) -> None:
         "css.types.length.viewport_percentage_units_dynamic": ["new.css"],
         "javascript.builtins.Array.toSorted": ["new.js"],
         "javascript.classes.static.initialization_blocks": ["new.js"],
-        "javascript.regular_expressions.lookbehind_assertion": ["new.js"],
+        "javascript.regular_expressions.lookbehind_assertion": ["new.js", "bundle.js"],
     }

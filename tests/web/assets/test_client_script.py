@@ -5,8 +5,9 @@ import re
 
 from tests.support.accounts import ask
 from tests.web.one_node import one_node
-from zmqchat.web.assets.bundle import PAGES_DIR, client_script, read_minified
+from zmqchat.web.assets.bundle import PAGES_DIR, client_script
 
+COMMENT = re.compile(r"(?s:/\*.*?\*/)|(?<!\S)// .*")
 # `globalThis.location?.href` works in any runtime, so it does not match.
 PAGE_GLOBALS = re.compile(
     r"(?<![\w.#])(?:document|window|location|navigator|localStorage|sessionStorage"
@@ -29,14 +30,14 @@ async def test_any_origin_may_import_it_and_must_revalidate(tmp_path):
 
 
 def test_size_stays_within_its_budget():
-    assert len(gzip.compress(client_script(""))) <= 27_000
+    assert len(gzip.compress(client_script(""))) <= 24_500
 
 
 def test_client_needs_no_page():
     used = {
         (path.name, name)
         for path in (PAGES_DIR / "client").rglob("*.js")
-        for name in PAGE_GLOBALS.findall(read_minified(path).decode())
+        for name in PAGE_GLOBALS.findall(COMMENT.sub("", path.read_text(encoding="utf-8")))
     }
     assert used == {
         ("credentials.js", "location"),  # only with a staff page's cookie

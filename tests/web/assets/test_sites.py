@@ -94,7 +94,7 @@ async def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) 
 
 
 @pytest.mark.parametrize("accepted", ["gzip", "gzip, br"])
-async def test_a_first_page_view_loads_about_13_kb(tmp_path: Path, accepted: str) -> None:
+async def test_a_first_page_view_loads_about_11_kb(tmp_path: Path, accepted: str) -> None:
     """A closed widget loads two scripts. Their bodies count, compressed as the node sends them."""
     size = 0
     async with one_node(tmp_path, auth=ACCOUNTS) as node:
@@ -105,7 +105,7 @@ async def test_a_first_page_view_loads_about_13_kb(tmp_path: Path, accepted: str
                 decompress_response=False,
             )
             size += len(response.body)
-    assert size <= 13_500
+    assert size <= 11_500
 
 
 @pytest.mark.parametrize("mode", ["open", "accounts"])
@@ -113,7 +113,7 @@ async def test_the_script_knows_the_mode(tmp_path: Path, mode: str) -> None:
     """Neither cluster has a site, but only in open mode may a tag leave it out."""
     async with node_getter(tmp_path, Auth(mode=mode)) as get:
         script = await get("/widget.js")
-    assert re.findall(r'=readTag\([^)]*"(\w+)"\)', script.body.decode()) == [mode]
+    assert re.findall(r',location\.origin,"(\w+)"\)', script.body.decode()) == [mode]
 
 
 async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:

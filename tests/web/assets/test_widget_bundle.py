@@ -1,5 +1,7 @@
 """The widget's script follows its modules' imports."""
 
+import re
+
 import pytest
 
 from zmqchat.web.assets import widget_bundle
@@ -22,11 +24,11 @@ def build(tmp_path, monkeypatch):
 def test_an_imported_module_is_included_once_and_before_its_users(build):
     script = build(
         widget='import { b } from "./b.js";\nimport { a } from "./a.js";\nrun(a, b);',
-        b='import { a } from "./a.js";\nexport const b = a;',
-        a="export const a = 1;",
-        unused="export const c = 2;",
+        b='import { a } from "./a.js";\nexport const b = second(a);',
+        a="export const a = first();",
+        unused="export const c = third();",
     )
-    assert script == "(()=>{const a=1;\nconst b=a;\nrun(a,b);\n})();"
+    assert re.findall(r"(\w+)\(", script) == ["first", "second", "run"]
 
 
 def test_two_modules_cannot_declare_one_name(build):
