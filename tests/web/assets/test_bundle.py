@@ -174,5 +174,5 @@ def test_each_page_has_a_complete_bundle(entry: str, tmp_path: Path) -> None:
     served.write_bytes(page_script(entry, version()))
     checked = subprocess.run(["node", "--check", served], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stderr
-    left = re.findall(r"\bimport\b(?![-?]|\.js).{0,9}", served.read_text())  # only the keyword
+    left = re.findall(r"\bimport\(.{0,8}", served.read_text())  # a static one would not parse
     assert set(left) <= {"import(new URL("}
