@@ -46,7 +46,7 @@ make_venv() {
     echo "${0##*/}: installing into .venv" >&2
     [[ $extra == test ]] && bytecode=--no-compile # the tests import a small part of it
     "$VENV/bin/python" -m pip install --quiet --disable-pip-version-check "$bytecode" \
-        --use-pep517 --constraint "$CONSTRAINTS" --editable "$PROJECT${extra:+[$extra]}" ||
+        --constraint "$CONSTRAINTS" --editable "$PROJECT${extra:+[$extra]}" ||
         fail "pip could not install the dependencies in setup.cfg"
     echo "$wanted" >"$VENV/installed${extra:+-$extra}"
 }
