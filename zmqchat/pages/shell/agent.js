@@ -12,6 +12,7 @@
 
 import { bindPageTo, goToSignIn, restoreList, signOut, currentAccount } from "../net/account.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
+import { confirmWhenRestored } from "../net/restored-page.js";
 import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
@@ -50,6 +51,7 @@ export async function requireSignIn() {
       const account = await currentAccount();
       showLoadState(document.body, LOADED, document.title);
       bindPageTo(account.user);
+      confirmWhenRestored(currentAccount);
       restoreList(account.user);
       announceSignIn(account);
       return account;
