@@ -72,16 +72,6 @@ def test_back_to_an_uncached_page_names_its_user(windows, shop):
     expect_user(widget, "eli")
 
 
-def test_a_page_from_the_back_forward_cache_asks_again(windows, shop):
-    """Playwright turns that cache off, so the test fires its event."""
-    widget = open_page(windows, shop.origin + shop.page(ASK % ""))
-    page = widget.page
-    page.evaluate('dispatchEvent(new PageTransitionEvent("pageshow", { persisted: true }))')
-    page.evaluate("(token) => asked[0].resolve(token)", make_token("shop:old"))
-    answer(widget, "shop:new")
-    expect_user(widget, "new")
-
-
 def test_an_unknown_user_can_try_again_after_get_token_fails(windows, shop):
     widget = open_page(windows, shop.origin + shop.page(ASK % ""))
     widget.call("open")

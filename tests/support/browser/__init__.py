@@ -2,9 +2,9 @@
 
 import contextlib
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from playwright.sync_api import Browser, expect, sync_playwright
+from playwright.sync_api import Browser, BrowserType, expect, sync_playwright
 
 from tests.support.browser.routes import reliable_routes
 from tests.support.isolation import MACHINE_PATH, locate
@@ -26,16 +26,24 @@ ARGUMENTS = (
 )
 
 
+def launch(browser_type: BrowserType, *arguments: str, without: Sequence[str] = ()) -> Browser:
+    """Start the system's Chromium, ``without`` some of Playwright's default arguments."""
+    return browser_type.launch(
+        executable_path=locate("chromium"),
+        args=arguments,
+        ignore_default_args=without,
+        env=os.environ | {"PATH": MACHINE_PATH},  # distributions start it with a shell script
+    )
+
+
 @contextlib.contextmanager
 def chromium() -> Iterator[Browser | None]:
     """Start the system's Chromium; None if there is none."""
-    program = locate("chromium")
-    if program is None:
+    if locate("chromium") is None:
         yield None
         return
     expect.set_options(timeout=PATIENCE_S * 1000)
     with reliable_routes(), sync_playwright() as playwright:
-        env = os.environ | {"PATH": MACHINE_PATH}  # distributions start it with a shell script
-        browser = playwright.chromium.launch(executable_path=program, args=list(ARGUMENTS), env=env)
+        browser = launch(playwright.chromium, *ARGUMENTS)
         yield browser
         browser.close()

@@ -30,7 +30,9 @@ addEventListener("pagehide", ({ persisted }) => {
   classList.add("unconfirmed");
 });
 
-addEventListener("pageshow", ({ persisted }) => persisted && confirmUser && showOrReload(confirmUser, departures));
+addEventListener("pageshow", ({ persisted }) => {
+  if (persisted && confirmUser) showOrReload(confirmUser, departures);
+});
 
 /**
  * @param {() => Promise<unknown>} check
@@ -52,7 +54,9 @@ async function showOrReload(check, departure) {
   } else if (isSignedIn) {
     notice.remove();
     classList.remove("unconfirmed");
-    if (document.hasFocus() && focused instanceof HTMLElement) focused.focus({ preventScroll: true });
+    if (document.hasFocus() && focused instanceof HTMLElement) {
+      focused.focus({ preventScroll: true });
+    }
     focused = null;
   } else {
     allowUnload();
