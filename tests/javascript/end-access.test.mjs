@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
-import { SafeStorage } from "../../zmqchat/pages/client/safe-storage.js";
 import { endAccess, isFromLink } from "../../zmqchat/pages/customer/end-access.js";
 import { Changes } from "../../zmqchat/pages/net/changes.js";
 
@@ -43,18 +42,4 @@ test("only the link claim marks an identity from a link", () => {
   assert.equal(isFromLink(token({ name: "Zoë ???>>>", link: ["a", 0] })), true);
   assert.equal(isFromLink(token({ name: '"link":' })), false);
   assert.equal(isFromLink(""), false);
-});
-
-test("a frame clears its own origin's storage, and leaves its host's alone", () => {
-  const own = new Map([["identity", "full page"]]);
-  const storage = new SafeStorage(() => ({
-    getItem: (key) => own.get(key) ?? null,
-    removeItem: (key) => own.delete(key),
-  }));
-  storage.delegateTo({ identity: "widget" }, assert.fail);
-  storage.withoutDelegate(() => {
-    assert.equal(storage.get("identity"), "full page");
-    storage.set("identity", "");
-  });
-  assert.deepEqual([own.size, storage.get("identity"), storage.isDelegated], [0, "widget", true]);
 });

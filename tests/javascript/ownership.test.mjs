@@ -31,6 +31,23 @@ test("a token names the account that a node would read", () => {
   for (const json of ["", "null", '{"iss":"shop"}']) assert.equal(read(json), "");
 });
 
+for (const [stored, who, expected] of [
+  ["v-a@shop", ANONYMOUS, []],
+  ["v-a@shop", user("shop", 1), [["shop", ["user", "guest"]]]],
+  ["shop:1", null, []],
+  ["shop:1", user("shop", 1), []],
+  ["shop:1", ANONYMOUS, [["shop", ["user"]]]],
+  ["club:1", user("shop", 1), [["club", ["user", "guest"]]]],
+]) {
+  test(`who leaves if ${stored} is stored and the page names ${who && (accountOf(who) || "a guest")}`, () => {
+    const storage = new UserStorage({ browser: makeStore(chatOf(stored)), tab: makeStore({}) });
+    const left = [];
+    storage.onLeft = (...call) => left.push(call);
+    storage.claim(who, "shop");
+    assert.deepEqual(left, expected);
+  });
+}
+
 // The first five are as earlier releases stored them.
 const STORED = {
   tokenUser: chatOf("shop:1"),

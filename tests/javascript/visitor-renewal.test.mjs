@@ -4,22 +4,14 @@ import { setImmediate as drainPromises } from "node:timers/promises";
 
 import { Credentials } from "../../zmqchat/pages/client/credentials.js";
 import { Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
-import {
-  loadIdentity,
-  storeIdentity,
-  VisitorSignIn,
-} from "../../zmqchat/pages/customer/visitor.js";
+import { SafeStorage } from "../../zmqchat/pages/client/safe-storage.js";
+import { BrowserCustomer } from "../../zmqchat/pages/customer/browser-customer.js";
+import { openMarks } from "../../zmqchat/pages/customer/mark.js";
+import { VisitorSignIn } from "../../zmqchat/pages/customer/visitor.js";
 
 const DAY = 24 * 3600 * 1000;
 
-function makeStorage() {
-  const values = new Map();
-  return {
-    getItem: (key) => values.get(key) ?? null,
-    setItem: (key, value) => values.set(key, value),
-    removeItem: (key) => values.delete(key),
-  };
-}
+let customer;
 
 const makeIdentity = (token) => ({
   token,
@@ -29,15 +21,17 @@ const makeIdentity = (token) => ({
 });
 
 function openPage({ mock }, respond) {
-  Object.assign(globalThis, {
-    localStorage: makeStorage(),
-    sessionStorage: makeStorage(),
-    addEventListener() {},
+  customer = new BrowserCustomer({
+    browser: new SafeStorage(() => null),
+    tab: new SafeStorage(() => null),
+    marks: openMarks({ cookie: "" }, "", "chat.example", []),
+    getPlace: () => ({ site: "" }),
   });
   mock.timers.enable({ apis: ["setTimeout", "Date"] });
-  storeIdentity(makeIdentity("old"));
-  const api = { renewIdentity: mock.fn(respond), visitorCookie: async () => null };
-  const signIn = new VisitorSignIn(api, new Credentials(true), assert.fail);
+  customer.store(makeIdentity("old"));
+  const api = { renewIdentity: mock.fn(respond) };
+  const credentials = new Credentials(true);
+  const signIn = new VisitorSignIn({ api, credentials, customer, requestCookie: async () => null });
   signIn.scheduleRenewal();
   const wait = async (days) => {
     mock.timers.tick(days * DAY);
@@ -59,7 +53,7 @@ test("an open page renews its visitor when due, also after an outage", async (co
     await wait(days);
     assert.equal(requests.callCount(), count);
   }
-  assert.equal(loadIdentity().token, "new");
+  assert.equal(customer.current.token, "new");
 });
 
 test("a refused renewal is not repeated", async (context) => {
@@ -80,9 +74,9 @@ for (const [cause, respond] of [
     const { wait, requests } = openPage(context, async () => makeIdentity("new"));
     requests.mockImplementationOnce(respond);
     await wait(31);
-    assert.equal(loadIdentity().token, "old");
+    assert.equal(customer.current.token, "old");
     await wait(1);
-    assert.equal(loadIdentity().token, "new");
+    assert.equal(customer.current.token, "new");
   });
 }
 
@@ -90,7 +84,7 @@ test("a rename that returns another user stores nothing", async (context) => {
   const { api, signIn } = openPage(context, assert.fail);
   api.changes = { send: async () => ({ data: makeStranger() }) };
   await assert.rejects(signIn.rename("Bea"), { code: "proxy_refused" });
-  assert.deepEqual([loadIdentity().token, signIn.current.token], ["old", "old"]);
+  assert.deepEqual([customer.current.token, signIn.current.token], ["old", "old"]);
 });
 
 test("a late renewal does not bring a forgotten visitor back", async (context) => {
@@ -103,5 +97,5 @@ test("a late renewal does not bring a forgotten visitor back", async (context) =
   await signIn.forget();
   respond(makeIdentity("new"));
   await drainPromises();
-  assert.equal(loadIdentity(), null);
+  assert.equal(customer.current, null);
 });

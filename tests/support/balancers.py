@@ -65,15 +65,16 @@ def require_program(name: str) -> str:
 class BalancedCluster(ClusterProcesses):
     """A cluster with accounts, whose public address is `url`; `urls` lead directly to the nodes."""
 
-    def __init__(self, folder: Path, program: str, **options: Any) -> None:
+    def __init__(self, folder: Path, program: str, host: str = "localhost", **options: Any) -> None:
         self.port, self._http_port, *ports = free_ports(5)
-        self.url = f"https://localhost:{self.port}"
+        self.url = f"https://{host}:{self.port}"
+        self._host = host
         super().__init__(
             folder,
             nodes=len(ports),
             own_config=self._with_fixed_ports,
             url=self.url,
-            auth={"mode": "accounts"},
+            auth=options.pop("auth", {"mode": "accounts"}),
             trusted_proxies=[HOST],
             **{"operators": [HOST]} | options,  # the start waits for each node's metrics
         )
@@ -110,7 +111,7 @@ class BalancedCluster(ClusterProcesses):
 
     def _nginx(self) -> Sequence[str]:
         replacements = {
-            "chat.example.com": "localhost",
+            "chat.example.com": self._host,
             "listen 80": f"listen {HOST}:{self._http_port}",
             "listen 443": f"listen {HOST}:{self.port}",
             "listen [::]": "# listen [::]",  # the machine may have no IPv6

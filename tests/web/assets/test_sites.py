@@ -96,9 +96,11 @@ async def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) 
 @pytest.mark.parametrize("accepted", ["gzip", "gzip, br"])
 async def test_a_first_page_view_loads_about_11_kb(tmp_path: Path, accepted: str) -> None:
     """A closed widget loads two scripts. Their bodies count, compressed as the node sends them."""
-    size = 0
     async with one_node(tmp_path, auth=ACCOUNTS) as node:
-        for path in ("/widget.js", "/widget-look.js?site=shop"):
+        widget = (await AsyncHTTPClient().fetch(f"{node.record.url}/widget.js")).body.decode()
+        (checksum,) = re.findall(r'"checksum":"(\w+)"', widget)
+        size = 0
+        for path in ("/widget.js", f"/widget-look.js?site=shop&texts={checksum}"):
             response = await AsyncHTTPClient().fetch(
                 node.record.url + path,
                 headers={"Accept-Encoding": accepted},

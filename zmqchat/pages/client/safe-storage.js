@@ -28,23 +28,6 @@ export class SafeStorage {
     this.#delegate = delegate;
   }
 
-  /**
-   * Run a synchronous action on the browser's own storage.
-   * @template T
-   * @param {() => T} action
-   */
-  withoutDelegate(action) {
-    const [memory, delegate] = [this.#memory, this.#delegate];
-    this.#memory = new Map();
-    this.#delegate = null;
-    try {
-      return action();
-    } finally {
-      this.#memory = memory;
-      this.#delegate = delegate;
-    }
-  }
-
   /** Whether storage is delegated. If so, writes made while the page unloads are lost. */
   get isDelegated() {
     return this.#delegate !== null;

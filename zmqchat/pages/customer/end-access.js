@@ -1,20 +1,19 @@
-/**
- * Asks the nodes to end the access to a conversation.
- *
- * @typedef {{user: string, token: string}} Holder
- */
+/** Asks the nodes to end the access to a conversation. */
 
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { SITE_SEPARATOR } from "./site-identity.js";
 
-/** @param {string} token Whether this identity came from the link in an e-mail. */
-export function isFromLink(token) {
+/** @param {string} token @returns {Record<string, unknown>} unchecked; empty if it is unreadable */
+export function readClaims(token) {
   try {
-    return "link" in JSON.parse(atob(token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/")));
+    return { ...JSON.parse(atob(token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/"))) };
   } catch {
-    return false;
+    return {};
   }
 }
+
+/** @param {string} token Whether this identity came from the link in an e-mail. */
+export const isFromLink = (token) => "link" in readClaims(token);
 
 /**
  * @param {Pick<import("../net/api.js").Api, "changes">} api has the customer's token

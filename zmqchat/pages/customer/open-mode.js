@@ -47,6 +47,9 @@ export class OpenModeSignIn {
     return { user: name, displayName: name };
   }
 
+  /** Do nothing: no other place has this name. */
+  leave() {}
+
   forget() {
     tabStorage.set(NAME_KEY, "");
   }

@@ -11,14 +11,15 @@ import { api, identityMode, usesAccounts } from "../chat/session.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { clearErasedTexts, clearLocalData } from "../compose/clear-local-data.js";
 import { makeBlockChecks, rememberBlock, showBlock, wasBlocked } from "../customer/block.js";
+import { canLeave } from "../customer/can-leave.js";
 import { accountOf, SIGNED_IN_PREFIX } from "../customer/ownership.js";
 import { SITE_SEPARATOR } from "../customer/site-identity.js";
 import { untilAnswered } from "../customer/starting.js";
+import { browserCustomer } from "../customer/this-browser.js";
 import { hostPage } from "../customer/visit.js";
-import { loadIdentity, storeIdentity } from "../customer/visitor.js";
 import { browserStorage, IDENTITY_KEY } from "../ui/browser/storage.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
-import { canLeave, reportSignIns } from "./guest-chat.js";
+import { reportSignIns } from "./guest-chat.js";
 
 /** @param {unknown} result */
 const isRejected = (result) => result instanceof Refused && result.code === "unauthenticated";
@@ -73,7 +74,7 @@ export class SiteSignIn {
    */
   async #signIn(isOnScreen) {
     if (!usesAccounts || !hostPage.user?.token) return false;
-    const stored = loadIdentity();
+    const stored = browserCustomer.current;
     const guest = stored?.user.includes(SITE_SEPARATOR) ? null : stored;
     const isValid = stored !== null && !guest && !this.#isExpired;
     if (isValid && Date.now() < stored.renewAt) return false;
@@ -99,7 +100,7 @@ export class SiteSignIn {
   async #exchange() {
     const request = () => api.exchangeSiteToken(hostPage.user?.token ?? "");
     // Without a usable identity, one lost response would make the user a guest, or lock them out.
-    const isNeeded = this.#isExpired || loadIdentity() === null;
+    const isNeeded = this.#isExpired || browserCustomer.current === null;
     try {
       return await (isNeeded ? untilAnswered(request) : request());
     } catch (error) {
@@ -133,7 +134,7 @@ export class SiteSignIn {
     }
     rememberBlock(account, true);
     if (!(await this.#leaveGuest(isOnScreen))) return false;
-    const wasGuest = loadIdentity()?.user.includes(SITE_SEPARATOR) === false;
+    const wasGuest = browserCustomer.current?.user.includes(SITE_SEPARATOR) === false;
     if (wasGuest) browserStorage.set(IDENTITY_KEY, "");
     showBlock(true);
     // An expired token reveals nothing; the next `identify` or page brings a new one.
@@ -147,7 +148,7 @@ export class SiteSignIn {
     clearErasedTexts(identity);
     rememberBlock(identity.user, false);
     if (!(await this.#leaveGuest(isOnScreen))) return false;
-    storeIdentity(identity);
+    browserCustomer.store(identity);
     return true;
   }
 
@@ -156,7 +157,7 @@ export class SiteSignIn {
    * @returns {Promise<boolean>} false if a guest's chat must continue
    */
   async #leaveGuest(isOnScreen) {
-    const stored = loadIdentity();
+    const stored = browserCustomer.current;
     if (stored && !stored.user.includes(SITE_SEPARATOR)) {
       if (!(await canLeave(stored, isOnScreen))) return false; // they may have written meanwhile
       browserStorage.set(SIGNED_IN_PREFIX + stored.user, JSON.stringify(stored));
@@ -171,7 +172,7 @@ export class SiteSignIn {
   #fallBackToGuest(expiredToken) {
     if (!this.#isExpired || identityMode === "required") return false;
     // Another tab may have renewed it.
-    if (loadIdentity()?.token === expiredToken) browserStorage.set(IDENTITY_KEY, "");
+    if (browserCustomer.current?.token === expiredToken) browserStorage.set(IDENTITY_KEY, "");
     return true;
   }
 }

@@ -20,6 +20,7 @@ from zmqchat.web.assets.localization import Localizer
 from zmqchat.web.assets.other_versions import OtherVersions
 from zmqchat.web.assets.static import LimitedHandler, version
 from zmqchat.web.auth.origins import NO_SITE, origin_from_url
+from zmqchat.web.auth.shared_customer import make_mark_prefix, read_shared_customer
 from zmqchat.web.rest.handler import ApiHandler, build_page_csp, set_security_headers
 from zmqchat.web.rest.services import Services
 
@@ -144,6 +145,7 @@ async def render_page(
         auth="open" if services.access.sign_ins is None else "accounts",
         identity=services.config.auth.identity,
         returns="yes" if _is_returning_visitor(handler) else "no",
+        customer=_customer_json(handler, site),
         message_bytes=limits.message_bytes,
         file_bytes=get_mail_file_limit(limits) if is_desk else limits.file_bytes,
         file_types=" ".join(sorted(files.with_other_types() if is_desk else files.types)),
@@ -247,6 +249,16 @@ async def _asset_origin(handler: PageHandler | ApiHandler) -> str:
         return ""
     versions: OtherVersions = handler.settings["versions"]
     return node_origin if await versions.any_peer_differs_from(version()) else ""
+
+
+def _customer_json(handler: PageHandler | ApiHandler, named_site: str) -> str:
+    """Return the JSON for ``customer/this-browser.js``."""
+    services = handler.services
+    found = services.config.find_site_or_only(named_site)
+    site, sign_ins = found.name if found else NO_SITE, services.access.sign_ins
+    shared = sign_ins and read_shared_customer(sign_ins.authenticator, handler.request, site)
+    prefix = make_mark_prefix(services.store) if sign_ins else ""
+    return json.dumps({"markPrefix": prefix, "site": site, "label": shared.label if shared else ""})
 
 
 def _is_returning_visitor(handler: PageHandler | ApiHandler) -> bool:

@@ -1,5 +1,6 @@
 """Chooses the language for a page or for the widget's launcher button."""
 
+import zlib
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -71,13 +72,15 @@ class Localizer(NamedTuple):
         encoded = msgspec.json.encode(settings).decode()
         return PageLanguage(tag, language.locale, language.direction, phrases, encoded)
 
-    def launcher_texts(self) -> str:
-        """Return the JSON for ``widget/view.js``."""
+    def launcher_texts(self, known_checksum: str = "") -> str:
+        """Return the JSON for ``widget/view.js``; it is empty if the widget has these texts."""
         tag = self._choose_language("common")
         language, phrases = languages()[tag], self._phrases(tag, "widget")
         texts = {key.removeprefix("widget."): text for key, text in phrases.items()}
         texts |= {"lang": language.locale, "dir": language.direction}
-        return msgspec.json.encode(texts).decode()
+        checksum = f"{zlib.crc32(msgspec.json.encode(texts)):x}"
+        changed = {} if checksum == known_checksum else texts | {"checksum": checksum}
+        return msgspec.json.encode(changed).decode()
 
     def _choose_language(self, catalogue: str) -> str:
         return choose_language([*self.requested, *self.browser, self.fallback], catalogue)

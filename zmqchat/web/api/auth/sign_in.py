@@ -93,9 +93,12 @@ class AuthHandler(ApiHandler):
         assert sign_ins is not None  # noqa: S101 - in open mode there are no such routes
         return sign_ins
 
-    def set_auth_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:
+    def set_auth_cookie(
+        self, purpose: Purpose, value: str, lifetime_s: int | None, suffix: str = ""
+    ) -> None:
+        """Without a lifetime, the cookie ends with the browser's session."""
         name, attributes = self._cookie_options(purpose)
-        self.set_cookie(name, value, max_age=lifetime_s, **attributes)
+        self.set_cookie(name + suffix, value, max_age=lifetime_s, **attributes)
 
     def delete_cookie(self, purpose: Purpose = Purpose.COOKIE) -> None:
         name, attributes = self._cookie_options(purpose)
@@ -105,6 +108,11 @@ class AuthHandler(ApiHandler):
         secure = self.services.access.proxies.is_secure(self.request)
         attributes = {"path": "/", "httponly": True, "samesite": "Lax", "secure": secure}
         return cookie_name(purpose, secure=secure), attributes
+
+    def check_site(self, name: str) -> None:
+        if self.services.config.find_site(name) is None:
+            excerpt = name[:MAX_NAME_CHARS]
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not configured")
 
     async def record_device_use(self, identity: Identity, update: DeviceUpdate) -> Device:
         """Record the use of a team member's device, and renew its cookie if that is due."""
@@ -319,7 +327,7 @@ class IdentitiesHandler(AuthHandler):
             if origin is not None:
                 origin.check_site(body.site)
             if body.site is not None:
-                self._check_site(body.site)
+                self.check_site(body.site)
             grant = await self.sign_ins.create_visitor(
                 body.display_name, self.request, body.site, origin
             )
@@ -335,8 +343,3 @@ class IdentitiesHandler(AuthHandler):
                 returning=customer.is_returning,
             )
         )
-
-    def _check_site(self, name: str) -> None:
-        if all(name != site.name for site in self.services.config.auth.sites):
-            excerpt = name[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not configured")
