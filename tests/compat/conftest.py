@@ -21,5 +21,5 @@ def stored_files(garage_server):
 def last_release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The folder with the package of the last release."""
     folder = tmp_path_factory.mktemp(LAST)
-    unpack(LAST, folder)
+    unpack(folder)
     return folder

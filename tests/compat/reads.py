@@ -4,7 +4,7 @@ import json
 import re
 
 from tests.compat.intended import ROUTES
-from tests.support.releases import LAST, released
+from tests.support.releases import released
 
 PARAMETERS = {
     "seq": "1",
@@ -40,7 +40,7 @@ NOT_COMPARED = re.compile(
 
 
 def released_reads(customers):
-    for path, methods in json.loads(released(LAST, "docs/openapi.json"))["paths"].items():
+    for path, methods in json.loads(released("docs/openapi.json"))["paths"].items():
         if "get" in methods and path not in ROUTES and not NOT_COMPARED.match(path):
             for filled in {path.format(user=user, **PARAMETERS) for user in customers}:
                 yield from (f"{filled}?{query}" for query in QUERIES.get(path, [""]))

@@ -2,20 +2,18 @@
 
 import pytest
 
-from tests.compat.write_stores import restore
+from tests.compat.write_stores import extract
 from tests.features.importing.sources.archive.archives import (
     TEAMS,
     export_archive,
     import_archive,
     read_datasets,
 )
-from tests.store.stores import TempSqlite
-from tests.support.releases import RELEASES, run, unpack
+from tests.support.releases import RELEASES
 from zmqchat.features.importing.format.report import ImportCounts
 
 pytestmark = pytest.mark.long
 DATASETS = ("conversations", "messages", "earlier-texts", "entries", "waits", "topics", "labels")
-NODE = {"name": "n1", "http": "127.0.0.1:1", "mesh": "tcp://127.0.0.1:2"}  # never started
 # Snoozes and scheduled answers are not imported, so their customers wait.
 POSTPONED = """
     SELECT customer FROM conversation WHERE snoozed_at IS NOT NULL
@@ -25,19 +23,7 @@ POSTPONED = """
 
 @pytest.fixture(scope="module", params=RELEASES[2:])
 def exported(request, tmp_path_factory):
-    folder = tmp_path_factory.mktemp("exported")
-    old, config, path = TempSqlite(folder), folder / "nodes.yaml", folder / "old.zip"
-    unpack(request.param, source := folder / "source")
-    restore(old, request.param)
-    # Its picture would not pass the checks of an upload, so make it a text of the same size.
-    old.run("UPDATE file_chunk SET data = CAST(SUBSTR(HEX(data), 1, LENGTH(data)) AS BLOB)")
-    old.run("UPDATE file SET name = REPLACE(name, 'png', 'txt'), type = 'text/plain'")
-    old.run("UPDATE message SET file = REPLACE(file, 'image/png', 'text/plain')")
-    old.run("UPDATE message SET file = REPLACE(file, 'png', 'txt')")
-    files = request.getfixturevalue("stored_files") if request.param in RELEASES[6:] else {}
-    config.write_text(f"database: {old.url}\nnodes: [{NODE}]\nfiles: {files}\n")
-    run(source, "-m", "zmqchat", "export", "--all", f"--config={config}", f"--output={path}")
-    return old, path
+    return extract(f"{request.param}.archive", tmp_path_factory.mktemp("exported"))
 
 
 async def test_archive_of_a_release(exported, db, tmp_path):

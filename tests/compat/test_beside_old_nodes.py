@@ -1,35 +1,42 @@
-"""This release refuses to migrate or start while a node before the previous release responds."""
+"""This release refuses to migrate or start while a node before the previous release responds.
+
+Such a node is its stored database, and a server that repeats its response to ``/readyz``.
+"""
 
 import contextlib
 import http.server
+import json
 import sqlite3
 import sys
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from tests.cli import runner
+from tests.compat.write_stores import restore
+from tests.store.stores import TempSqlite
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.releases import LAST, RELEASES, V0_6, by_release, unpack
+from tests.support.releases import RELEASES, V0_6, by_release, unpack
 from zmqchat import config
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.upgrade import ServerUpgrade
 from zmqchat.errors import StartError
 from zmqchat.node import running
 from zmqchat.store.db.migrate import inspect_database
+from zmqchat.store.db.release_levels import PREVIOUS_LEVEL
 from zmqchat.web.monitoring.release_check import refuse_old_nodes
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-TOO_OLD = RELEASES[-2]
 REFUSAL = "nodes of a release before"
 
 run = runner.run  # a fixture
 
 
-def node_of(release, folder, upgraded=(), **settings):
-    unpack(release, folder / "source")
+def last_release_node(folder, upgraded=(), **settings):
+    unpack(folder / "source")
     own_argv = by_release(folder / "source", upgraded)
     return ClusterProcesses(folder, nodes=1, own_argv=own_argv, **settings)
 
@@ -45,11 +52,43 @@ def execute(database, sql, *values):
         connection.execute(sql, values)
 
 
+@contextlib.contextmanager
+def responding(body):
+    """Yield a server's URL, and the paths that were requested from it."""
+    paths = []
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            paths.append(self.path)
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
+        thread.start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}", paths
+        finally:
+            server.shutdown()
+            thread.join()
+
+
+@contextlib.contextmanager
+def old_node(release, folder, *, tells_identity=True):
+    restore(db := TempSqlite(folder), release)
+    data = {"node": "n1", "database": db.url} if tells_identity else "ready"
+    with responding({"code": 1, "msg": "ok", "data": data}) as (url, _):
+        address = url.removeprefix("http://")
+        execute(db.path, "UPDATE node SET http = ?, url = ? WHERE name = 'n1'", address, url)
+        yield SimpleNamespace(folder=folder, database=db.path, url=url)
+
+
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
     """The newest release whose database is sure to have pending migrations."""
-    with node_of(V0_6, tmp_path_factory.mktemp("old"), shared=True) as cluster:
-        yield cluster
+    with old_node(V0_6, tmp_path_factory.mktemp("old")) as node:
+        yield node
 
 
 @pytest.fixture
@@ -66,7 +105,7 @@ def test_commands_refuse_before_migrating(old, run, tmp_path, command):
     write_config(tmp_path / "nodes.yaml", old.database)
     result = run(*command.split())
     assert result.code == 1
-    assert f"are running (n1 at {old.urls[0]}); nothing was changed. Stop them" in result.err[-1]
+    assert f"are running (n1 at {old.url}); nothing was changed. Stop them" in result.err[-1]
     assert not inspect_database(f"sqlite:///{old.database}").is_current
 
 
@@ -97,30 +136,21 @@ def test_a_copy_is_migrated_and_restored_while_the_original_is_in_use(copy, run,
 
 
 def test_another_program_on_the_port_does_not_block(copy, run):
-    paths = []
-
-    class OtherProgram(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            paths.append(self.path)
-            self.send_response(200)
-            self.end_headers()
-            self.wfile.write(b'{"code": 1, "msg": "ok"}')
-
-    with http.server.HTTPServer(("127.0.0.1", 0), OtherProgram) as server:
-        execute(copy, "UPDATE node SET url = ?", f"http://127.0.0.1:{server.server_port}")
-        thread = threading.Thread(target=server.handle_request, daemon=True)
-        thread.start()
+    with responding({"code": 1, "msg": "ok"}) as (url, paths):
+        execute(copy, "UPDATE node SET url = ?", url)
         assert run("db", "migrate").code == 0
         assert paths == ["/readyz"]
-        thread.join()
 
 
 def test_a_crashed_node_does_not_block_its_successor(tmp_path, db):
     """Without operators, the old node does not say who it is, as from another machine."""
     upgraded = set()
-    cluster = node_of(TOO_OLD, tmp_path, upgraded, keep_ports=True, database=db.url, operators=[])
+    cluster = last_release_node(tmp_path, upgraded, keep_ports=True, database=db.url, operators=[])
     cluster.await_all_joined = lambda: None  # it has no peers, and its metrics are for operators
     with cluster:
+        ((incarnation,),) = db.run("SELECT incarnation FROM node")
+        too_old = f"{incarnation} {PREVIOUS_LEVEL - 1}"
+        db.run(f"UPDATE setting SET value = '{too_old}' WHERE `key` LIKE 'feature_level_%'")
         loaded = config.load(cluster.config_file)
         with pytest.raises(StartError, match=REFUSAL):
             refuse_old_nodes(loaded)
@@ -131,12 +161,14 @@ def test_a_crashed_node_does_not_block_its_successor(tmp_path, db):
 
 
 def test_the_previous_release_may_run(tmp_path):
-    with node_of(LAST, tmp_path) as cluster:
+    with last_release_node(tmp_path) as cluster:
         refuse_old_nodes(config.load(cluster.config_file))
 
 
-@pytest.mark.large
-@pytest.mark.parametrize("release", RELEASES[1:-2])
-def test_earlier_releases_are_recognised(tmp_path, release):
-    with node_of(release, tmp_path) as cluster, pytest.raises(StartError, match=REFUSAL):
-        refuse_old_nodes(config.load(cluster.config_file))
+@pytest.mark.parametrize("tells_identity", [True, False])
+@pytest.mark.parametrize("release", RELEASES[1:-1])
+def test_earlier_releases_are_recognised(tmp_path, release, tells_identity):
+    with old_node(release, tmp_path, tells_identity=tells_identity) as node:
+        loaded = config.load(write_config(tmp_path / "nodes.yaml", node.database))
+        with pytest.raises(StartError, match=REFUSAL):
+            refuse_old_nodes(loaded)

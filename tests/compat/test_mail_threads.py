@@ -1,5 +1,6 @@
 """Release 0.4 kept all threads of an address in one conversation."""
 
+import contextlib
 import itertools
 
 import pytest
@@ -9,12 +10,13 @@ from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.features.email.model.sink import Sink
 from tests.features.email.reading.mails import mail
 from tests.settings.admin import admin_node
-from tests.support.accounts import Person, ask, cookie_of, data_of
+from tests.store.stores import TempSqlite
+from tests.support.accounts import ask, data_of
 from tests.support.client import eventually
-from tests.support.cluster_processes import ClusterProcesses
+from tests.support.jobs import SENDERS, keep_running
 from tests.support.processes import PATIENCE_S
-from tests.support.releases import V0_4, by_release, run, unpack
-from zmqchat.config import Mail
+from tests.support.releases import V0_4
+from zmqchat.config import Mail, MailboxConfig
 
 pytestmark = pytest.mark.long
 
@@ -25,14 +27,13 @@ _numbers = itertools.count()
 
 
 class Program:
-    """Uses only the routes and fields of 0.4."""
+    """An admin's requests to a node."""
 
     def __init__(self, url, admin):
         self.url, self.admin = url, admin
 
     async def call(self, path, body=None):
-        xsrf = {"X-XSRF-Token": self.admin.xsrf} if self.admin.xsrf else {}
-        return data_of(await ask(self.url + path, self.admin, body, **xsrf))
+        return data_of(await ask(self.url + path, self.admin, body))
 
     async def post(self, sender, subject, **headers):
         number = next(_numbers)
@@ -73,38 +74,21 @@ class Program:
         }
 
 
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    unpack(V0_4, folder := tmp_path_factory.mktemp(V0_4))
-    return folder
-
-
 def choose(mode):
     """A mailbox without the key changes to threads with the upgrade."""
     return {"conversation_per": mode} if mode == "sender" else {}
 
 
-def make_cluster(folder, release, port, mode):
-    """n1 runs 0.4. Any other node runs this version."""
-    mailbox = {"id": "support", "address": "support@shop.example"}
-    mailbox |= {"smtp_server": f"127.0.0.1:{port}", "smtp_security": "none"}
-    return ClusterProcesses(
-        folder,
-        nodes=1,
-        own_argv=by_release(release, {"new"}),
-        own_config=lambda _, config: config | {"mailboxes": [mailbox]},
-        auth={"mode": "accounts"},
-        mailboxes=[mailbox | choose(mode)],
-    )
-
-
-async def sign_in_at_0_4(cluster, release):
-    config = str(cluster.folder / "n1.yaml")
-    output = run(release, "-m", "zmqchat", "user", "link", "super_admin", "--config", config)
-    link = output.partition("#link=")[2].split()[0]
-    response = await ask(f"{cluster.urls[0]}/api/sign-in", body={"link": link})
-    admin = Person("super_admin", {"Cookie": cookie_of(response)}, data_of(response)["xsrf"])
-    return Program(cluster.urls[0], admin)
+@contextlib.asynccontextmanager
+async def mailing_node(folder, db, mode):
+    keep_running(SENDERS)
+    with Sink() as sink:
+        smtp = {"smtp_server": f"127.0.0.1:{sink.port}", "smtp_security": "none"}
+        mailbox = MailboxConfig(
+            id="support", address="support@shop.example", **smtp, **choose(mode)
+        )
+        async with admin_node(folder, database=db.url, mailboxes=[mailbox]) as shop:
+            yield Program(shop.url, shop.person), sink
 
 
 @MODES
@@ -131,25 +115,19 @@ async def test_stored_threads_stay_together(unmigrated_db, tmp_path, mode):
 
 
 @MODES
-@pytest.mark.cluster
-async def test_threads_that_0_4_left_unanswered_do_not_reopen(tmp_path, release, mode):
-    with Sink() as sink, make_cluster(tmp_path, release, sink.port, mode) as cluster:
-        program, names = await sign_in_at_0_4(cluster, release), {}
-        for sender in (ANN, BOB):
-            await program.receive(sender, "Cancel order 17")
-            names[sender] = await program.receive(sender, "Opening hours")
-            await program.answer(names[sender])
-        ann, bob = names.values()
-        await program.call(f"/api/conversations/{bob}/case", {"act": "done"})
-        texts = await program.texts(ann)
-
-        cluster.stop("n1")
-        cluster.start("new")
-        program.url = cluster.url_of["new"]
+async def test_threads_that_0_4_left_unanswered_do_not_reopen(tmp_path, mode):
+    """Ann and Bob have started two threads each. Only the second was answered, and Bob is done."""
+    restore(db := TempSqlite(tmp_path), V0_4, "unanswered-threads")
+    names = dict(db.run("SELECT address, customer FROM channel_address"))
+    ann, bob = names[ANN], names[BOB]
+    keys = [key for (key,) in db.run("SELECT reply_key FROM sent_mail ORDER BY id")]
+    stored = db.run(f"SELECT msg FROM message WHERE '{ann}' IN (sender, receiver) ORDER BY seq")
+    async with mailing_node(tmp_path, db, mode) as (program, sink):
         assert await program.states() == {ann: "open", bob: "done"}
-        assert await program.texts(ann) == texts
-        for ours in sink.sent.copy():
-            (sender,), parent = ours.recipients, ours.mail["Message-ID"].strip()
+        assert await program.texts(ann) == [text for (text,) in stored]
+        assert len(stored) == 3
+        for sender, key in zip((ANN, BOB), keys, strict=True):
+            parent = f"<zm.{key}@shop.example>"
             name = await program.receive(sender, "Re: Opening hours", In_Reply_To=parent)
             assert (name, (await program.states())[name]) == (names[sender], "waiting")
             await program.answer(name)

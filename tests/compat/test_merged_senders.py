@@ -1,4 +1,8 @@
-"""Release 0.8 stored all buyers of a marketplace under its shared address."""
+"""Release 0.8 stored all buyers of a marketplace under its shared address.
+
+Each test loads a scene that it has written. Unless a test says otherwise, a mail is from `MARKET`,
+has passed DMARC, and has its buyer's tagged address as Reply-To.
+"""
 
 import asyncio
 import contextlib
@@ -9,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
+from tests.compat.write_stores import restore
 from tests.features.email.model.sink import Sink
 from tests.features.email.reading.mails import mail
 from tests.features.importing.sources.archive.archives import export_archive, import_archive
@@ -16,21 +21,22 @@ from tests.features.privacy.copies import places
 from tests.settings.admin import admin_node
 from tests.support.accounts import ask, data_of
 from tests.support.client import eventually
-from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
 from tests.support.jobs import SENDERS, keep_running
 from tests.support.processes import PATIENCE_S
-from tests.support.releases import V0_8, by_release, unpack
+from tests.support.releases import V0_8
 from tests.web.one_node import one_node
 from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
 from zmqchat.cli.privacy import _open_repaired
-from zmqchat.config import MailboxConfig, Node
+from zmqchat.config import Config, MailboxConfig
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
+from zmqchat.store.db.dialects import dialect_from_url
+from zmqchat.store.db.migrate import migrate
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.jobs.conversion import convert_old_data
 
-pytestmark = [pytest.mark.long, pytest.mark.cluster]
+pytestmark = pytest.mark.long
 
 MARKET = "orders@market.example"
 ONLY_SQLITE = pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
@@ -42,20 +48,29 @@ def tag(name, address=MARKET):
     return address.replace("@", f"+{name}@")
 
 
-def forget_conversion(db):
-    db.run("DELETE FROM setting WHERE `key` = 'old_data_converted'")
+@pytest.fixture
+def db(unmigrated_db):
+    return unmigrated_db
+
+
+def load(db, scene):
+    """Load and migrate a scene. Its data is not converted yet."""
+    restore(db, V0_8, f"market-{scene}")
+    migrate(dialect_from_url(db.url))
+    assert len(db.run("SELECT DISTINCT address FROM channel_address")) == 1
+
+
+def find(db, *texts):
+    """Return the conversation of each customer's text."""
+    messages = db.run("SELECT sender, msg FROM message")
+    return [next(name for name, msg in messages if text in msg) for text in texts]
 
 
 class Market:
-    """Uses the node at ``url``: that of 0.8 until `upgrade`."""
+    """What the buyers and an admin do on a node."""
 
-    def __init__(self, shop, cluster, sink):
-        self.shop, self.cluster, self.sent, self.url = shop, cluster, sink.sent, cluster.urls[0]
-
-    async def upgrade(self):
-        await asyncio.to_thread(self.cluster.stop, "n1")
-        self.url = self.shop.url
-        await self.shop.services.store.write(convert_old_data, DATA)
+    def __init__(self, shop, sink):
+        self.shop, self.sent, self.url = shop, sink.sent, shop.url
 
     async def diagnose(self):
         findings = check_shared_addresses(self.shop.services.config)
@@ -64,12 +79,12 @@ class Market:
     async def call(self, path, body=None):
         return data_of(await ask(self.url + path, self.shop.person, body))
 
-    async def write(self, name, text, subject="Tent", sender=MARKET, dmarc="pass", **headers):
+    async def write(self, name, text, subject="Tent", sender=MARKET, **headers):
         """Hand over a buyer's mail, and return its conversation, or None."""
         path = "/api/mailboxes/support"
         token = (await self.call(f"{path}/token", {}))["token"]
         headers = {
-            "Authentication_Results": f"mx; dmarc={dmarc} header.from={sender.partition('@')[2]}",
+            "Authentication_Results": f"mx; dmarc=pass header.from={sender.partition('@')[2]}",
             "From": f"{name.title()} via Market <{sender}>",
             "Reply_To": tag(name, sender),
             "Message_ID": f"<{next(_numbers)}@x>",
@@ -84,8 +99,8 @@ class Market:
         rows = await self.call("/api/conversations?list=all")
         return next((row["conversation"] for row in rows if text in str(row["lastMessage"])), None)
 
-    async def answer(self, name, text="It has left."):
-        receipt = await self.call("/api/messages", {"receiver": name, "msg": text})
+    async def answer(self, name):
+        receipt = await self.call("/api/messages", {"receiver": name, "msg": "It has left."})
         await eventually(
             lambda: self.call(f"/api/conversations/{name}/delivery"),
             lambda found: (
@@ -110,48 +125,25 @@ class Market:
 
 
 @contextlib.asynccontextmanager
-async def open_market(folder, db):
-    """A node of 0.8, beside one of this version that has yet to convert the data."""
+async def open_market(folder, db, scene):
+    """Start a node, which converts the scene."""
+    load(db, scene)
     keep_running(SENDERS)
-    unpack(V0_8, release := folder / V0_8)
     with Sink() as sink:
         mailbox = {"id": "support", "address": "support@shop.example", "trusted_server": "mx"}
         mailbox |= {"smtp_server": f"127.0.0.1:{sink.port}", "smtp_security": "none"}
         mailbox |= {"conversation_per": "thread"}
-        cluster = ClusterProcesses(
-            folder,
-            nodes=1,
-            own_argv=by_release(release, ()),
-            database=db.url,
-            auth={"mode": "accounts"},
-            mailboxes=[mailbox],
-        )
-        own = {"mailboxes": [MailboxConfig(**mailbox)], "nodes": [Node("new", "127.0.0.1:0")]}
-        async with admin_node(folder, database=db.url, cluster=DEFAULTS["cluster"], **own) as shop:
-            forget_conversion(db)
-            with cluster:
-                yield Market(shop, cluster, sink)
+        async with admin_node(
+            folder, database=db.url, mailboxes=[MailboxConfig(**mailbox)]
+        ) as shop:
+            yield Market(shop, sink)
 
 
 async def test_each_buyer_gets_her_own_threads(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
-        ann = await market.write("ann", "Send it to 4 Mill Road.")
-        pegs = await market.write("ann", "Are there pegs?", "Pegs")
-        bob = await market.write("bob", "Is it waterproof?")
-        ours = await market.answer(ann)
-        await market.call(f"/api/customers/{ann}/note", {"text": "Refund agreed"})
-        await market.call(f"/api/customers/{ann}", {"displayName": "Ann Ashby", "edit": True})
-        content = {"kind": "answer", "conversation": bob, "to": MARKET, "msg": "Yes, it is."}
-        await market.call(
-            f"/api/drafts/{'a' * 32}", {"version": "tab12345.1", "replaces": [], "content": content}
-        )
-        before = (
-            await ask(f"{market.url}/api/customers/{bob}/export", market.shop.person)
-        ).body.decode()
-        assert all(one in before for one in ("Mill Road", "Refund", "Ashby"))
-
-        await market.upgrade()
-
+    """Ann has an answer, a note and an edited name. Bob has a draft to the shared address."""
+    async with open_market(tmp_path, db, "note-and-draft") as market:
+        ann, pegs, bob = find(db, "Mill Road", "Are there pegs?", "waterproof")
+        ((key,),) = db.run("SELECT reply_key FROM sent_mail")
         (finding,) = await market.diagnose()
         assert f"note or fields about {MARKET}" in finding
         assert await market.list_of(tag("ann")) == {ann, pegs}
@@ -164,7 +156,7 @@ async def test_each_buyer_gets_her_own_threads(tmp_path, db):
         (card,) = await market.call(f"/api/conversations/{bob}/mails")
         assert (card["sender"]["address"], card["via"]["address"]) == (tag("bob"), MARKET)
 
-        parent = {"In_Reply_To": ours.mail["Message-ID"].strip()}
+        parent = {"In_Reply_To": f"<zm.{key}@shop.example>"}
         assert await market.write("ann", "When?", "Re: Tent", **parent) == ann
         assert await market.write("bob", "And mine?", "Re: Tent", **parent) not in (ann, None)
         for name, buyer in ((ann, "ann"), (bob, "bob")):
@@ -176,27 +168,18 @@ async def test_each_buyer_gets_her_own_threads(tmp_path, db):
 
 
 @pytest.mark.parametrize(
-    ("dmarc", "second", "answered"),
+    ("scene", "answered"),
     [
-        ("pass", tag("eli"), tag("eli")),
-        ("none", tag("eli"), tag("ann")),  # without a passed check, 0.8 kept the first tag
-        ("pass", "eli@home.example", MARKET),
+        ("mixed-proven", tag("eli")),
+        ("mixed-unproven", tag("ann")),  # without a passed check, 0.8 kept the first tag
+        ("mixed-outsider", MARKET),  # Eli's Reply-To is eli@home.example
     ],
 )
 @ONLY_SQLITE
-async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, answered):
-    async with open_market(tmp_path, db) as market:
-        mixed = []
-        for first, text in (("ann", "Send it to 4 Mill Road."), ("gus", "Is it green?")):
-            mixed.append(await market.write(first, text, Message_ID=f"<{first}@x>"))
-            await market.answer(mixed[-1], f"Dear {first}, it has left.")
-            reply = {"In_Reply_To": f"<{first}@x>", "dmarc": dmarc, "Reply_To": second}
-            question = f"Can I collect it from {first}?"
-            assert await market.write("eli", question, "Re: Tent", **reply) == mixed[-1]
-        ann = await market.write("ann", "Is there a bag?", "Bag", dmarc=dmarc, Cc=tag("dan"))
-
-        await market.upgrade()
-
+async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, scene, answered):
+    """Eli has replied in Ann's and Gus's answered threads. Ann's second one has Dan in Cc."""
+    async with open_market(tmp_path, db, scene) as market:
+        *mixed, ann = find(db, "Mill Road", "Is it green?", "Is there a bag?")
         export = await market.export(ann)
         assert [one in export for one in ("bag?", "Mill Road", "collect")] == [True, True, False]
         assert "green" not in await market.export(mixed[0])
@@ -214,16 +197,9 @@ async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, a
 
 @ONLY_SQLITE
 async def test_a_person_with_one_tag_keeps_her_note_name_and_block(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
-        names = [
-            await market.write("shop", one, one, "kim@home.example") for one in ("Tent", "Bag")
-        ]
-        await market.call(f"/api/customers/{names[0]}/note", {"text": "Refund agreed"})
-        await market.call(f"/api/customers/{names[0]}", {"displayName": "Kim Ashby", "edit": True})
-        await market.call(f"/api/conversations/{names[0]}/case", {"act": "block"})
-
-        await market.upgrade()
-
+    """Kim has written twice from kim@home.example, with the tag ``shop``."""
+    async with open_market(tmp_path, db, "one-tag") as market:
+        names = find(db, "Tent", "Bag")
         assert await market.list_of("kim+shop@home.example") == set(names)
         record = json.dumps(await market.call(f"/api/customers/{names[1]}?record=1"))
         assert "Refund agreed" in record
@@ -233,13 +209,10 @@ async def test_a_person_with_one_tag_keeps_her_note_name_and_block(tmp_path, db)
 
 
 async def test_the_shared_address_owns_no_buyer(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
-        ann = await market.write("ann", "Send it to 4 Mill Road.")
-        mixed = await market.write("gus", "Is it green?", Message_ID="<gus@x>")
-        assert await market.write("eli", "Or red?", "Re: Tent", In_Reply_To="<gus@x>") == mixed
+    """Eli has replied in Gus's thread."""
+    async with open_market(tmp_path, db, "four-buyers") as market:
+        ann, mixed, bob = find(db, "Mill Road", "Is it green?", "waterproof")
         path = f"/api/customers/nobody/erasure?email={MARKET}"
-        bob = await market.write("bob", "Is it waterproof?")
-        await market.upgrade()
 
         await market.erase("nobody", email=MARKET)
 
@@ -251,9 +224,8 @@ async def test_the_shared_address_owns_no_buyer(tmp_path, db):
 
 @ONLY_SQLITE
 async def test_a_restore_repeats_one_buyers_erasure_for_her_alone(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
-        ann = await market.write("ann", "Send it to 4 Mill Road.")
-        await market.write("bob", "Is it waterproof?")
+    load(db, "two-buyers")
+    (ann,) = find(db, "Mill Road")
     await asyncio.to_thread(backup.save, db.url, file := tmp_path / "old.backup")
     with open_database(db.url) as transactions:
         convert_old_data(transactions, DATA)
@@ -264,16 +236,13 @@ async def test_a_restore_repeats_one_buyers_erasure_for_her_alone(tmp_path, db):
 
 @ONLY_SQLITE
 async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
+    """Max's mail was marked as spam, and Ann was blocked."""
+    async with open_market(tmp_path, db, "blocked") as market:
 
         async def act(name, action):
             await market.call(f"/api/conversations/{name}/case", {"act": action})
 
-        names = [await market.write(one, f"I am {one}.") for one in ("ann", "bob", "max")]
-        await market.call(f"/api/conversations/{names[2]}/spam", {})
-        await act(names[0], "block")
-        await market.upgrade()
-
+        names = find(db, "I am ann.", "I am bob.", "I am max.")
         rule, block = await market.diagnose()
         assert f"a spam rule for {MARKET}" in rule
         assert f"a block of {MARKET}" in block
@@ -289,9 +258,8 @@ async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_p
 
 @ONLY_SQLITE
 async def test_threads_from_an_archive(tmp_path, db):
-    async with open_market(tmp_path, db) as market:
-        await market.write("ann", "Send it to 4 Mill Road.")
-        archive = await export_archive(db, tmp_path / "archive.zip")
+    load(db, "one-buyer")
+    archive = await export_archive(db, tmp_path / "archive.zip")
 
     other = SimpleNamespace(url=f"sqlite:///{tmp_path}/imported.db")
     for _ in range(2):
@@ -304,13 +272,11 @@ async def test_threads_from_an_archive(tmp_path, db):
 @ONLY_SQLITE
 @pytest.mark.parametrize("first", ["node", "command"])
 async def test_the_first_node_or_privacy_command_converts_the_data(tmp_path, db, first):
-    async with open_market(tmp_path, db) as market:
-        await market.write("ann", "Send it to 4 Mill Road.")
-        config = market.shop.services.config
+    load(db, "one-buyer")
     if first == "node":
         async with one_node(tmp_path, database=db.url):
             pass
     else:
-        with _open_repaired(config):
+        with _open_repaired(Config(nodes=[], database=db.url)):
             pass
     assert db.run("SELECT address FROM channel_address") == [(tag("ann"),)]

@@ -1,4 +1,4 @@
-"""The same day on a release and on this version gives the same values, to the millisecond.
+"""The same day on the last release and on this version gives the same values, to the millisecond.
 
 Each version writes its own database, so this also finds a changed rule for writing.
 """
@@ -162,10 +162,10 @@ async def handle_mail(day):
     await day.act("anna", "jon", "done", noAnswerNeeded=True, seq=1)
 
 
-async def compare(release, folder, play):
-    unpack(release, folder / release)
+async def compare(folder, play):
+    unpack(folder / LAST)
     results = []
-    for name, source in (("old", folder / release), ("new", ROOT)):
+    for name, source in (("old", folder / LAST), ("new", ROOT)):
         async with day_on(source, folder / name) as day:
             results.append(await play(day))
     old, new = results
@@ -202,7 +202,7 @@ async def test_every_change_and_read_gives_the_same_values(tmp_path):
         del reads["/api/push/key?"]  # random
         return day.responses | reads
 
-    await compare(LAST, tmp_path, play)
+    await compare(tmp_path, play)
 
 
 async def test_a_bots_handover_gives_the_same_figures(tmp_path):
@@ -217,4 +217,4 @@ async def test_a_bots_handover_gives_the_same_figures(tmp_path):
         assert figures["data"]["total"]["answers"] == 1
         return {path: figures}
 
-    await compare(LAST, tmp_path, play)
+    await compare(tmp_path, play)

@@ -1,23 +1,29 @@
-"""Writes the databases of a release into ``stores``, using its code from git.
+"""Writes the last release's data into ``stores``, using its code from git, and loads stored data.
 
-    python -m tests.compat.write_stores RELEASE
+    python -m tests.compat.write_stores
 
-They are committed, so that tests need no history: one SQL statement per line.
+A database is a dump with one SQL statement per line. A ``.tar.xz`` has the backup or archive
+``saved``, and the database ``chat.db`` from which it was made.
 """
 
+import contextlib
+import functools
+import lzma
 import os
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from tests.cli.runner import NODES
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
-from tests.support.buckets import Garage
+from tests.support.buckets import Garage, running_garage
 from tests.support.databases import MariaServer
-from tests.support.releases import RELEASES, unpack
+from tests.support.releases import LAST, RELEASES, run, unpack
 
 STORES = Path(__file__).parent / "stores"
 OBJECTS = STORES / "objects"  # the encrypted moved files of all stores, in hexadecimal
@@ -27,10 +33,14 @@ UPGRADED_FROM = dict(zip(RELEASES[3:], RELEASES[2:], strict=False))
 NO_MESSENGERS = {"whatsapp": "http://127.0.0.1:1"}
 
 
-def restore(db: TempDatabase, release: str) -> None:
-    """Fill an empty database with what a release has written."""
+def restore(db: TempDatabase, release: str, scene: str = "") -> None:
+    """Fill an empty database with what a release has written: everything, or a special scene."""
     kind = "sqlite" if isinstance(db, TempSqlite) else "server"
-    statements = (STORES / f"{release}.{kind}.sql").read_text(encoding="utf-8").splitlines()
+    if scene:
+        dump = lzma.decompress((STORES / f"{release}.{scene}.{kind}.sql.xz").read_bytes())
+    else:
+        dump = (STORES / f"{release}.{kind}.sql").read_bytes()
+    statements = dump.decode().splitlines()
     statements.append("UPDATE node SET http = '';")  # another program may have their ports now
     if release in RELEASES[5:]:  # its drafts would expire as the stored database ages
         statements.append(f"UPDATE letter SET updated_at = {time.time_ns() // 1_000_000};")
@@ -45,6 +55,13 @@ def restore(db: TempDatabase, release: str) -> None:
     with db.server.connection(db.name) as connection, connection.cursor() as cursor:
         for statement in statements:
             cursor.execute(statement)
+
+
+def extract(name: str, folder: Path) -> tuple[TempSqlite, Path]:
+    """Return a release's database, and the backup or archive that it has made of it."""
+    with tarfile.open(STORES / f"{name}.tar.xz") as files:
+        files.extractall(folder)
+    return TempSqlite(folder), folder / "saved"
 
 
 def restore_bucket(garage: Garage, objects: Path = OBJECTS) -> dict[str, Any]:
@@ -95,29 +112,62 @@ def _one_line(sql: str) -> str:
     return " ".join(sql.split())
 
 
-def fill(db: TempDatabase, release: str, objects: Path) -> None:
-    """Have a release write every kind of record, with its own package and test helpers."""
+def fill(db: TempDatabase, objects: Path) -> None:
+    """Have the last release write its new records, with its own package and test helpers."""
     objects.mkdir(exist_ok=True)
-    script = Path(__file__).with_name(f"fill_{release}.py")
+    script = Path(__file__).with_name("fill.py")
     with tempfile.TemporaryDirectory() as source:
-        unpack(release, Path(source), ".")
+        unpack(Path(source), ".")
         env = {**os.environ, "PYTHONPATH": source}
         subprocess.run([sys.executable, script, db.url, objects], env=env, cwd=source, check=True)
 
 
-def _write(release: str, db: TempDatabase, kind: str, dump: Callable[[Any], Iterator[str]]) -> None:
-    if release in UPGRADED_FROM:
-        restore(db, UPGRADED_FROM[release])
-    fill(db, release, OBJECTS)
-    (STORES / f"{release}.{kind}.sql").write_text("\n".join([*dump(db), ""]), encoding="utf-8")
+def _write(db: TempDatabase, kind: str, dump: Callable[[Any], Iterator[str]]) -> None:
+    restore(db, UPGRADED_FROM[LAST])
+    fill(db, OBJECTS)
+    (STORES / f"{LAST}.{kind}.sql").write_text("\n".join([*dump(db), ""]), encoding="utf-8")
 
 
-def main(release: str) -> None:
-    """Write a database of each kind."""
-    with tempfile.TemporaryDirectory() as folder, MariaServer(Path(folder)) as server:
-        _write(release, TempSqlite(Path(folder)), "sqlite", _dump_sqlite)
-        _write(release, TempMysql(server), "server", _dump_server)
+@contextlib.contextmanager
+def _packed(kind: str, files: dict[str, Any]) -> Iterator[tuple[TempSqlite, Callable[..., str]]]:
+    """Yield the release's database and its command. Then store the database, and ``saved``."""
+    with tempfile.TemporaryDirectory() as scratch:
+        unpack(folder := Path(scratch))
+        restore(db := TempSqlite(folder), LAST)
+        (folder / "nodes.yaml").write_text(f"{NODES}database: {db.url}\nfiles: {files}\n")
+        yield db, functools.partial(run, folder, "-m", "zmqchat")
+        with tarfile.open(STORES / f"{LAST}.{kind}.tar.xz", "w:xz") as packed:
+            for name in (db.path.name, "saved"):
+                packed.add(folder / name, name)
+
+
+def write_backup() -> None:
+    with _packed("backup", {}) as (_, zmqchat):
+        zmqchat("token", "create", "courier")
+        zmqchat("backup", "saved", "--without-moved-files")
+
+
+def write_archive(garage: Garage) -> None:
+    os.environ.update(garage.variables)
+    with _packed("archive", restore_bucket(garage)) as (db, zmqchat):
+        # Its picture would not pass the checks of an upload, so make it a text of the same size.
+        db.run("UPDATE file_chunk SET data = CAST(SUBSTR(HEX(data), 1, LENGTH(data)) AS BLOB)")
+        db.run("UPDATE file SET name = REPLACE(name, 'png', 'txt'), type = 'text/plain'")
+        db.run("UPDATE message SET file = REPLACE(file, 'image/png', 'text/plain')")
+        db.run("UPDATE message SET file = REPLACE(file, 'png', 'txt')")
+        zmqchat("export", "--all", "--output=saved")
+
+
+def main() -> None:
+    """Write a database of each kind, a backup and an archive."""
+    with tempfile.TemporaryDirectory() as folder:
+        with MariaServer(Path(folder)) as server:
+            _write(TempSqlite(Path(folder)), "sqlite", _dump_sqlite)
+            _write(TempMysql(server), "server", _dump_server)
+        write_backup()
+        with running_garage(Path(folder, "garage")) as garage:
+            write_archive(garage)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main()

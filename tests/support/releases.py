@@ -1,4 +1,4 @@
-"""The source of released versions, read from git."""
+"""The names of all releases, and the source of the last one, read from git."""
 
 import contextlib
 import io
@@ -20,19 +20,19 @@ from tests.support.release_commits import RELEASES
 
 V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11, V0_12, V0_13 = RELEASES
 LAST = RELEASES[-1]
-NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
+NO_HISTORY = "the last release is missing from a shallow clone or an sdist"
 
 
-def unpack(release: str, folder: Path, path: str = "zmqchat") -> None:
-    """Write a part of a release into a folder; by default the package, which can be run there.
+def unpack(folder: Path, path: str = "zmqchat") -> None:
+    """Write a part of the last release into a folder; by default the package, which runs there.
 
     Don't change the package: all tests share one copy, so that Python compiles its modules once.
     """
     if path == "zmqchat" and (cache := _find_private_cache()):
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / path).symlink_to(_shared_package(release, cache))
+        (folder / path).symlink_to(_shared_package(cache))
     else:
-        _extract(release, folder, path)
+        _extract(folder, path)
 
 
 def _find_private_cache() -> Path | None:
@@ -45,11 +45,11 @@ def _find_private_cache() -> Path | None:
     return cache if is_own and not found.st_mode & 0o077 else None
 
 
-def _shared_package(release: str, cache: Path) -> Path:
-    shared = cache / release
+def _shared_package(cache: Path) -> Path:
+    shared = cache / LAST
     if not shared.exists():
         with tempfile.TemporaryDirectory(dir=cache) as folder:
-            _extract(release, unfinished := Path(folder) / release, "zmqchat")
+            _extract(unfinished := Path(folder) / LAST, "zmqchat")
             try:
                 unfinished.rename(shared)
             except OSError:
@@ -58,13 +58,9 @@ def _shared_package(release: str, cache: Path) -> Path:
     return shared / "zmqchat"
 
 
-def _extract(release: str, folder: Path, path: str) -> None:
-    with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", release, path))) as files:
+def _extract(folder: Path, path: str) -> None:
+    with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", LAST, path))) as files:
         files.extractall(folder)
-    if release == V0_3 and (specs := folder / "zmqchat/config/key_specs.py").exists():
-        # Since Python 3.14, `int | None` is a Union too. The next release has this condition.
-        condition = "is Union and get_origin(get_args(value_type)[0]) is Annotated:"
-        specs.write_text(specs.read_text("utf-8").replace("is Union:", condition), "utf-8")
 
 
 def by_release(source: Path, upgraded: Collection[str], **variables: str) -> OwnArgv:
@@ -87,9 +83,9 @@ def run(source: Path, *argv: str, stdin: str = "") -> str:
     ).stdout
 
 
-def released(release: str, path: str) -> str:
-    """Read a file of a release, by its path in the repository."""
-    return _git("show", f"{release}:{path}").decode()
+def released(path: str) -> str:
+    """Read a file of the last release, by its path in the repository."""
+    return _git("show", f"{LAST}:{path}").decode()
 
 
 def _git(command: str, *args: str) -> bytes:
@@ -101,7 +97,7 @@ def _git(command: str, *args: str) -> bytes:
     found = subprocess.run(("git", command, *args), cwd=ROOT, capture_output=True)
     if found.returncode and _is_shallow():
         pytest.skip(NO_HISTORY)
-    assert found.returncode == 0, f"git cannot read an earlier release: {found.stderr.decode()}"
+    assert found.returncode == 0, f"git cannot read the last release: {found.stderr.decode()}"
     return found.stdout
 
 

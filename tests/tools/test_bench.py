@@ -78,7 +78,7 @@ def test_wide_load_reaches_a_shop_through_a_forwarder(tmp_path: Path) -> None:
 
 @pytest.mark.cluster
 def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
-    released(LAST, "setup.cfg")  # skips the test without the git history
+    released("setup.cfg")  # skips the test without the git history
     figures = _measured(tmp_path, "--only", "windowed", "--build", LAST)
     ours, theirs = figures["windowed"], figures[f"{LAST}_windowed"]
     _check_delivered_once(ours)

@@ -120,7 +120,7 @@ def build(request, tmp_path):
         pytest.skip("chromium is missing")
     if request.param == "checkout":
         return CHECKOUT
-    unpack(LAST, tmp_path / LAST)
+    unpack(tmp_path / LAST)
     return Build(LAST, source=str(tmp_path / LAST))
 
 

@@ -68,6 +68,22 @@ def test_failed_backup_changes_nothing(layout: ServerLayout, upgrade: ServerUpgr
     assert "nothing was changed" in upgrade.roll_back()
 
 
+@pytest.mark.parametrize(
+    ("files", "options"),
+    [("{}", []), ("{store: 's3:https://s3.example/shop/chat'}", ["--without-moved-files"])],
+)
+def test_only_a_release_with_a_bucket_gets_the_option_for_it(layout, files, options):
+    """A release from before buckets would refuse it."""
+    layout.config.write_text(f"{NODES}files: {files}\n")
+    program = layout.release_link / "bin/zmqchat"
+    program.parent.mkdir(parents=True)
+    program.write_text('#!/bin/sh\nfor file; do :; done\n[ "$1" = verify ] || echo "$@" >"$file"\n')
+    program.chmod(0o755)
+    next(ServerUpgrade(layout, Path("new")).plan([], skip_backup=False)).apply()
+    (file,) = layout.backups.iterdir()
+    assert file.read_text().split()[:-1] == ["backup", "--config", str(layout.config), *options]
+
+
 def test_second_interrupt_does_not_stop_the_rollback(
     layout: ServerLayout, upgrade: ServerUpgrade, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -2,17 +2,14 @@
 
 import asyncio
 import shutil
-import subprocess
-import sys
 
 import pytest
 
-from tests.compat.write_stores import restore as load_released_store
+from tests.compat import write_stores
 from tests.features.backup.shop import PASSWORD, Shop
 from tests.store.stores import TempMysql, TempSqlite, draft, opened, store_draft
-from tests.support.releases import RELEASES, V0_8, unpack
+from tests.support.releases import RELEASES, V0_8
 from tests.support.template_database import copy_template
-from zmqchat.cli.common import SUCCESS
 from zmqchat.features.backup import backup, server_restore
 from zmqchat.features.email.mailboxes import tokens as mailbox_tokens
 from zmqchat.features.installed import DATA
@@ -257,11 +254,8 @@ def test_the_entry_of_the_backup_is_evidence_when_earlier_ones_have_expired(shop
 
 @pytest.mark.parametrize("release", RELEASES[1:])
 def test_a_backup_of_an_earlier_release(run, tmp_path, release):
-    load_released_store(db := TempSqlite(tmp_path), release)
+    db, _ = write_stores.extract(f"{release}.backup", tmp_path)
     shop = Shop(db, run, tmp_path)
-    run_release(release, tmp_path, "token", "create", "courier")
-    options = ["--without-moved-files"] if release in RELEASES[6:] else []
-    run_release(release, tmp_path, "backup", "saved", *options)
     shop.run("db migrate")
     shop.run("token revoke courier")
     expected = shop.list_tokens(), shop.list_disabled()
@@ -269,15 +263,6 @@ def test_a_backup_of_an_earlier_release(run, tmp_path, release):
     assert kept == {"kept disabled: 'courier'", "kept revoked: the token of the bot 'courier'"}
     assert UNKNOWN not in warnings
     assert (shop.list_tokens(), shop.list_disabled()) == expected
-
-
-def run_release(release, folder, *arguments, prelude="pass", code=SUCCESS):
-    if not (folder / "zmqchat").exists():
-        unpack(release, folder)
-    program = f"{prelude}; import runpy; runpy.run_module('zmqchat', run_name='__main__')"
-    argv = (sys.executable, "-c", program, *arguments)
-    done = subprocess.run(argv, cwd=folder, capture_output=True, text=True)
-    assert done.returncode == code, done.stderr
 
 
 class Killed(BaseException):
@@ -337,11 +322,8 @@ def test_names_are_saved_only_while_nobody_can_be_erased(server_shop, tmp_path, 
     assert server_shop.read(mail_links.is_revoked, "shop:42", 5, "")
 
 
-def test_a_carry_over_that_release_0_8_saved_revokes_nothing(server_shop, tmp_path):
-    server_shop.revoke_after_a_backup()
-    die_in_steps = (
-        "import os; from zmqchat.features.backup.server_restore import ServerRestore as R"
-        "; R._may_fit = lambda _: False; R._replace_in_steps = lambda _: os._exit(9)"
-    )
-    run_release(V0_8, tmp_path, "restore", "saved", "--yes", prelude=die_in_steps, code=9)
-    assert_nothing_is_revoked(server_shop, "begun by an earlier release")
+def test_a_carry_over_that_release_0_8_saved_revokes_nothing(server, run, tmp_path):
+    """Its restore was killed. After the backup, Ann had been disabled and a token revoked."""
+    write_stores.restore(db := TempMysql(server), V0_8, "interrupted-restore")
+    write_stores.extract(f"{V0_8}.interrupted-restore", tmp_path)
+    assert_nothing_is_revoked(Shop(db, run, tmp_path), "begun by an earlier release")

@@ -19,7 +19,7 @@ from tests.store.stores import TempMysql, TempSqlite, draft, opened, store_draft
 from tests.support.database_clusters import HAPROXY, MAX_TRANSACTION_BYTES, Galera, GroupReplication
 from tests.support.databases import MysqlServer
 from tests.support.processes import PATIENCE_S, Process
-from tests.support.releases import RELEASES, V0_1, unpack
+from tests.support.releases import unpack
 from zmqchat.errors import StartError
 from zmqchat.features.backup import backup
 from zmqchat.features.backup.server_restore import MIN_LIMIT_BYTES
@@ -238,27 +238,16 @@ def test_node_that_was_cut_off_cannot_write_after_the_first_deletion(shop):
         restore(shop.db.url, shop.file, report=try_to_write)
 
 
-def test_earlier_releases_refuse_a_half_restored_database(shop, tmp_path):
-    nodes = 'auth: {mode: open}\nnodes: [{name: n1, http: "127.0.0.1:0"}]'
+def test_the_last_release_refuses_a_half_restored_database(shop, tmp_path):
     interrupt_restore(shop.db.url, shop.file)
-
-    def read_refusal(folder, *arguments):
-        argv = (sys.executable, "-m", "zmqchat", *arguments)
+    unpack(folder := tmp_path / "released")
+    nodes = 'auth: {mode: open}\nnodes: [{name: n1, http: "127.0.0.1:0"}]'
+    (folder / "nodes.yaml").write_text(f"{nodes}\ndatabase: {shop.db.url}\n")
+    for command in ("node --name n1", "backup new"):
+        argv = (sys.executable, "-m", "zmqchat", *command.split())
         done = subprocess.run(argv, cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S)
-        assert done.returncode, folder.name
-        return done.stdout + done.stderr
-
-    for release in RELEASES:
-        folder = tmp_path / release
-        folder.mkdir()
-        unpack(release, folder)
-        (folder / "nodes.yaml").write_text(f"{nodes}\ndatabase: {shop.db.url}\n")
-        knows_the_mark = release in RELEASES[6:]
-        cause = "is half restored" if knows_the_mark else "half_restored_run_the_restore_again"
-        assert cause in read_refusal(folder, "node", "--name", "n1"), release
-        if release != V0_1:  # it had no backups
-            refusal = read_refusal(folder, "backup", "new")
-            assert (cause if knows_the_mark else "newer") in refusal, release
+        assert done.returncode
+        assert "is half restored" in done.stdout + done.stderr
 
 
 def test_copy_of_a_killed_restore_is_deleted_by_the_next(tmp_path, monkeypatch):

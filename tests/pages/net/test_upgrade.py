@@ -45,7 +45,7 @@ frontend entrance{port}
 def source(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Unpack the last release."""
     folder = tmp_path_factory.mktemp(LAST)
-    unpack(LAST, folder)
+    unpack(folder)
     return folder
 
 

@@ -11,7 +11,7 @@ import pytest
 from tests import TIME_FACTOR
 from tests.support.balancers import require_program
 from tests.support.processes import CACHE, Process
-from tests.support.releases import LAST, unpack
+from tests.support.releases import unpack
 from tests.support.wheels import copy_source
 
 PODMAN = Path(__file__).with_name("podman")
@@ -44,7 +44,7 @@ def test_commands_of_the_manual(tmp_path, scenario):
     if os.geteuid() != 0 or subprocess.run(("unshare", "--mount", "--net", "true")).returncode:
         pytest.skip("needs root and namespaces")
     copy_source(tmp_path / "new")
-    unpack(LAST, tmp_path / "old", ".")
+    unpack(tmp_path / "old", ".")
     engine = ("unshare", "--mount") if has_unused_docker() else prepare_podman(tmp_path / "old")
     argv = (*engine, sys.executable, "-um", "tests.system.containers.scenarios", scenario)
     env = {"ZMQCHAT_TIME_FACTOR": str(TIME_FACTOR), "no_proxy": "*"}

@@ -12,14 +12,14 @@ mkdir -p root/usr/share/initramfs-tools/modules.d
 printf '%s\n' virtio_pci virtio_blk ext4 >root/usr/share/initramfs-tools/modules.d/disk
 echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/fast
 chroot root apt-get install --yes --no-install-recommends linux-image-cloud-amd64 systemd-sysv \
-    udev dbus iproute2 procps curl ca-certificates python3 cron pebble certbot
+    udev dbus iproute2 procps curl ca-certificates python3 pebble
 chroot root apt-get clean
 # The machine has no network, but can still install these packages.
 chroot root apt-get install --yes --download-only --no-install-recommends python3-venv restic
 echo 'Acquire::Retries "0";' >root/etc/apt/apt.conf.d/offline
 rm root/usr/sbin/policy-rc.d
 
-# As in "Python on older systems" of the manual. Earlier releases use Debian's Python.
+# As in "Python on older systems" of the manual.
 micromamba create --quiet --yes --prefix "$PWD/root/opt/python3.14" --relocate-prefix /opt/python3.14 \
     --channel conda-forge python=3.14
 ln -s /opt/python3.14/bin/python3.14 root/usr/local/bin/

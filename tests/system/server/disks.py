@@ -13,7 +13,7 @@ from tests.support.processes import CACHE, ROOT
 from tests.support.wheels import build_sdist, copy_source
 
 HERE = Path(__file__).parent
-PYTHON, DEBIAN_PYTHON = "3.14", "3.11"  # both are in the image
+PYTHON = "3.14"  # as in the image
 
 
 def system_image() -> Path:
@@ -28,32 +28,31 @@ def write_supplies(disk: Path, old_source: Path | None) -> None:
         files = Path(scratch, "files")
         shutil.copytree(HERE / "guest", files / "guest")
         shutil.copy(build_sdist(copy_source(Path(scratch, "source"))), files)
-        shutil.copytree(_dependencies(ROOT, PYTHON), files / "wheels")
+        shutil.copytree(_dependencies(ROOT), files / "wheels")
         if old_source:
             shutil.copytree(old_source, files / "old")
-            old_wheels = _dependencies(old_source, DEBIAN_PYTHON)
-            shutil.copytree(old_wheels, files / "wheels", dirs_exist_ok=True)
+            shutil.copytree(_dependencies(old_source), files / "wheels", dirs_exist_ok=True)
         _run("mkfs.ext4", "-qF", "-d", files, disk, "1G")
 
 
-def _dependencies(source: Path, python: str) -> Path:
-    """Return a folder with the wheels that installing a source needs on a version of Python."""
+def _dependencies(source: Path) -> Path:
+    """Return a folder with the wheels that installing a source needs."""
     constraints = source / "constraints.txt"
     parser = configparser.ConfigParser()
     parser.read(source / "setup.cfg")
-    extras = parser["options.extras_require"]  # older releases have no s3
-    needed = parser["options"]["install_requires"] + extras["mysql"] + extras.get("s3", "")
+    extras = parser["options.extras_require"]
+    needed = parser["options"]["install_requires"] + extras["mysql"] + extras["s3"]
     wheel = ("wheel", "--constraint", constraints, "setuptools", *needed.strip().splitlines())
 
     def fill(folder: Path) -> None:
         with tempfile.TemporaryDirectory() as scratch:
             prefix = f"{scratch}/python"
             _run(
-                "micromamba", "create", "-qy", "-p", prefix, "-c", "conda-forge", f"python={python}"
+                "micromamba", "create", "-qy", "-p", prefix, "-c", "conda-forge", f"python={PYTHON}"
             )
             _run(f"{prefix}/bin/python", "-m", "pip", "--quiet", *wheel, "--wheel-dir", folder)
 
-    return _cached("wheels", python + needed + constraints.read_text(), fill)
+    return _cached("wheels", PYTHON + needed + constraints.read_text(), fill)
 
 
 def _cached(name: str, key: str, fill: Callable[[Path], None]) -> Path:

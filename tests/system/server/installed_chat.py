@@ -44,9 +44,9 @@ class InstalledChat:
         token, body = json.loads(identity)["data"]["token"], shlex.quote(json.dumps({"msg": text}))
         self._machine.run(f"{CURL} --oauth2-bearer {token} --json {body} {URL}/api/messages")
 
-    def exchange(self, text: str, customer_url: str = URL) -> None:
+    def exchange(self, text: str) -> None:
         """Pass a question and the answer ``text`` through WebSockets."""
-        arguments = shlex.join((URL, customer_url, PASSWORD, text))
+        arguments = shlex.join((URL, PASSWORD, text))
         self._machine.run(f"/opt/zmqchat/bin/python /srv/supplies/guest/exchange.py {arguments}")
 
     def last_messages(self) -> list[str]:

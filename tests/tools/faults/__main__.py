@@ -80,7 +80,7 @@ def make_clocks(database: Database, folder: Path, nodes: int) -> clocks.Clocks:
 
 def make_argv(folder: Path, plan: Plan, stepped: clocks.Clocks | None, old_node: bool) -> OwnArgv:
     if old_node:
-        releases.unpack(releases.LAST, folder / "released")
+        releases.unpack(folder / "released")
 
     def own_argv(name: str, argv: Sequence[str]) -> Sequence[str]:
         is_old = old_node and name == "n1"

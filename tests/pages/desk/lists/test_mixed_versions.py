@@ -102,7 +102,7 @@ def check_same_list(desks, tab):
 
 
 def test_desks_end_like_fresh_ones(windows, tmp_path):
-    unpack(LAST, source := tmp_path / LAST)
+    unpack(source := tmp_path / LAST)
     own_argv = by_release(source, {"n2"})
     with (
         shop_and_cluster(tmp_path, own_argv=own_argv) as (shop, cluster),

@@ -7,14 +7,14 @@ from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers.accounts import text_of
-from tests.support.releases import LAST, by_release, unpack
+from tests.support.releases import by_release, unpack
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
 def test_a_letter_survives_a_reload_undo_and_the_new_node(tmp_path_factory, windows, mail_servers):
     release = tmp_path_factory.mktemp("release")
-    unpack(LAST, release)
+    unpack(release)
     runners = {"n1": holding_letters, "n2": by_release(release, ())}
     mailbox = mail_servers.account("support")
     eva = mail_servers.account("eva")

@@ -1,4 +1,4 @@
-"""python exchange.py DESK_URL CUSTOMER_URL PASSWORD TEXT: a customer asks, and anna answers."""
+"""python exchange.py URL PASSWORD TEXT: a customer asks, and anna answers."""
 
 import asyncio
 import sys
@@ -17,10 +17,10 @@ async def receive(client: Client, text: str) -> Message:
     raise AssertionError(f"never received {text}")
 
 
-async def main(desk_url: str, customer_url: str, password: str, text: str) -> None:
+async def main(url: str, password: str, text: str) -> None:
     async with (
-        Client.connect(desk_url, Account("anna", password), timeout=60) as desk,
-        Client.connect(customer_url, Visitor("Zoé"), timeout=60) as customer,
+        Client.connect(url, Account("anna", password), timeout=60) as desk,
+        Client.connect(url, Visitor("Zoé"), timeout=60) as customer,
     ):
         await customer.send(f"{text}?")
         question = await receive(desk, f"{text}?")

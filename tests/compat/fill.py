@@ -1,4 +1,4 @@
-"""Continues the database of 0.12 on a node of release 42cdb1ba; `write_stores` runs it.
+"""Continues the database of 0.12 on a node of the last release; `write_stores` runs it.
 
 All imports, the test helpers too, come from that release. It adds a team with a field rule and its
 own target, earlier targets, promises, an agent's notice, the webhook event ``case``, a visitor who
@@ -12,12 +12,10 @@ import os
 import re
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
 import msgspec
-from fill_1b357052 import refill_download
-from fill_ad0efe93 import sign_in_bot
-from fill_b7955d5e import SERVICES
 
 from tests.features.email.model.sink import Sink
 from tests.settings.admin import admin_node
@@ -26,12 +24,24 @@ from tests.support.client import until
 from tests.support.jobs import SENDERS, keep_running
 from tests.support.mail_servers.accounts import text_of
 from tests.support.messengers.mocks import MOCKS
+from tests.support.messengers.service import MockFile
+from tests.web.world import signed
 from zmqchat.config import Config
 from zmqchat.config.sections.data import STORE_VARIABLES, Files
 from zmqchat.features.assignment import grace
-from zmqchat.store.accounts import sso_accounts, sso_sessions
+from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store.accounts import bots, sso_accounts, sso_sessions
+from zmqchat.store.db import nodes
 
+SERVICES = ("mail", "sso", "assist", "orders")
 PROMISED = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=20)
+
+
+async def sign_in_bot(store):
+    bot = await store.write(bots.renew, "helper", "Helper")
+    tokens = Tokens(await store.write(nodes.cluster_secret), "zmqchat")
+    claims = {"sub": bot.name, "role": "bot", "pv": bot.password_version}
+    return bearer(bot.name, signed(tokens, Purpose.BEARER, **claims))
 
 
 async def add_visitor(shop, name):
@@ -109,6 +119,22 @@ async def fill_agents(shop):
     session = sso_sessions.NewSsoSession("sam's third sign-in", "sid-3", "")
     await shop.store.write(sso_accounts.sign_in, shop.settings.config, user, session, None)
     await shop.store.write(grace._save, [], [], list(grace._hashes(shop.store, ["ben"])))
+
+
+async def refill_download(shop, meta):
+    """The node ends the earlier download when it starts. It will stop during this one."""
+    is_asked = threading.Event()
+
+    def hang(_request):
+        is_asked.set()
+        meta.stopped.wait()
+
+    meta.nodes = lambda: [shop.url]
+    await shop.call("/api/messengers/whatsapp", {"enabled": True, "values": meta.options})
+    meta.respond = hang
+    meta.write(2, "Still loading", MockFile("late.txt", "text/plain", b"a late file"))
+    assert await asyncio.to_thread(is_asked.wait, 60)
+    await shop.call("/api/messengers/whatsapp", {"enabled": False})
 
 
 async def fill(url, folder, sink, meta):
