@@ -1,5 +1,5 @@
 /**
- * Links from the full-page chat to the site's website. The widget stores its visitor there, so a
+ * Links from the full-page chat to the site's website. If that has another domain, a
  * conversation that began in the widget does not appear on this page.
  */
 
