@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # the compatibility tests run earlier releases
+          fetch-depth: 0 # the compatibility tests run the last release
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
