@@ -15,7 +15,8 @@ from tests.support.releases import LAST, unpack
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-CLOCKS = {"succeededAt"}  # a health record adds the time since it was queued, which is not stopped
+# A health record adds the time since it was queued, which is not stopped. A token is random.
+CLOCKS = {"succeededAt", "tokenEnd"}
 
 
 async def use_scoped_tokens(day):
