@@ -140,14 +140,14 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     expect(page.locator("#text")).to_have_value("My draft")
     assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
     assert "My draft" not in page.evaluate("JSON.stringify({...localStorage})")
-    assert page.context.cookies() == []
+    assert [one["name"][:12] for one in page.context.cookies()] == ["zmqchat-mark"]
 
     windows.expected_error = re.compile("status of 401")
     replace_address(staff, ina.user)
     expect(page.get_by_text("no longer has access to the earlier conversation")).to_be_visible()
     expect(page.get_by_text("Where is my order?")).to_have_count(0)
 
-    # Behind a link, *Forget* also ends the browser's visitor, whom the reload would show.
+    # Behind a link, *Forget* spares the browser's visitor, and shows her only after a dialog.
     customer = CustomerPage(page)
     customer.say("Do you sell tents?")
     customer.sees("Do you sell tents?")
@@ -157,10 +157,12 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     zoe.close()
     page.get_by_role("button", name="Continue", exact=True).click()
     customer.sees("Is it blue?")
-    with page.expect_navigation():
-        customer.forget()
-    expect(customer.box).to_be_visible()
-    assert customer.identity["user"] != visitor
+    customer.forget()
+    expect(page.get_by_role("dialog")).to_contain_text("no longer has access")
+    expect(page.locator(".message")).to_have_count(0)
+    page.get_by_role("button", name="Start a new conversation").click()
+    customer.sees("Do you sell tents?")
+    assert customer.identity["user"] == visitor
 
 
 def test_the_link_of_a_reply_can_only_rate(windows, staff):
