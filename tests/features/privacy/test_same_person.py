@@ -162,6 +162,20 @@ async def test_an_address_stays_shared_after_an_erasure(db, erased):
         assert (await shop.store.read(ownership.find, [user], PAULA)).proven == [thread]
 
 
+@pytest.mark.parametrize("other", ["none", "a typist", "an owner", "an erased owner"])
+async def test_an_own_address_needs_no_thread(db, other):
+    async with customers(db) as shop:
+        user = await add_user(shop, "shop:42")
+        if other == "a typist":
+            await shop.visitor("typist")
+        if "owner" in other:
+            await add_user(shop, "shop:43")
+        if "erased" in other:
+            await shop.store.write(privacy.erase, DATA, "shop:43", desk="desk")
+        preview = await shop.store.read(customer_requests.preview, user)
+        assert preview.addresses == ([] if "owner" in other else [PAULA])
+
+
 async def test_a_typed_address_includes_nothing(db):
     async with customers(db) as shop:
         typist, [thread] = await shop.visitor("typist"), await shop.threads(1)

@@ -42,7 +42,7 @@ class ErasurePreview(msgspec.Struct, rename="camel"):
     conversations: int
     proven: list[str]  # the other conversations that are included
     unproven: list[str]  # those that are not
-    addresses: list[str]  # those whose e-mail conversations are included
+    addresses: list[str]  # the person's own, whose e-mails and other data are included
     user_problem: str | None  # why no customer can have this name
 
 

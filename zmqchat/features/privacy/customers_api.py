@@ -122,11 +122,11 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         `user` then need not exist. The address's scheduled e-mails, drafts and set-aside mail are
         erased even if it has no conversation.
 
-        `proven` lists the further conversations that are erased, and `addresses` the addresses
-        whose e-mail conversations are. `unproven` lists the conversations that stay, because they
-        are only linked, or their address is shared, not verified or has a `+tag`. They may be other
-        people's. One thread stands for all threads of its address. `userProblem` is null, or says
-        why `user` cannot be a customer's name.
+        `proven` lists the further conversations that are erased, and `addresses` the person's own
+        addresses, also those without a conversation. `unproven` lists the conversations that stay,
+        because they are only linked, or their address is shared, not verified or has a `+tag`. They
+        may be other people's. One thread stands for all threads of its address. `userProblem` is
+        null, or says why `user` cannot be a customer's name.
 
         If `done` is false, the erasure continues in the background. Repeat the request within an
         hour, until it is true; that also restarts an erasure that was interrupted.

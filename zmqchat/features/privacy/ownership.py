@@ -46,7 +46,7 @@ class Ownership(NamedTuple):
     proven: list[str]  # each follows the conversation through which it was found
     unproven: list[str]  # only linked, or with a shared, unverified or tagged address
     tagged: list[str]  # those of `unproven` that have an address with a tag
-    addresses: list[str]  # those whose e-mail conversations are all included
+    addresses: list[str]  # the person's own, with or without e-mail conversations
 
 
 def parse_address(email: str) -> str:
@@ -60,6 +60,9 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
 
     Their own addresses, and those of the accounts found, are followed as far as they are proven.
     So are the links between a site user and her imported histories.
+
+    An address that several accounts have verified, such as an office's, proves nothing, even
+    after their erasure. Neither does one whose e-mails an agent has unlinked from the account.
     """
     included = {one for name in names for one in contacts.list_all(database, name)}
     found = Ownership([], [], [], [])
@@ -86,9 +89,13 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
         candidates.update(mails, (one for one in chats if is_customer(database, one)))
         owners = [one for one in chats if current in _list_owned(database, one)]
         if current != address:
-            mails, owners = _keep_proven(database, current, mails, owners, included)
-        if mails or current == address:
-            found.addresses.append(current)
+            is_unlinked = _is_unlinked(database, mails, owners)
+            if included.isdisjoint(mails):
+                if is_unlinked or not included.issuperset(owners) or _was_shared(database, current):
+                    continue
+            elif is_unlinked or len(owners) != 1 or not _proves_account(database, current):
+                owners = []
+        found.addresses.append(current)
         for name in (*mails, *owners):
             include(name)
     unproven = graph.find_members(database, *names, *found.proven)
@@ -103,22 +110,13 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
     )
 
 
-def _keep_proven(
-    database: Database, address: str, mails: list[str], owners: list[str], included: set[str]
-) -> tuple[list[str], list[str]]:
-    """Filter an address's e-mail conversations, and the accounts that have verified it.
-
-    An address that several accounts have verified, such as an office's, proves nothing, even
-    after their erasure. Neither does one whose e-mails an agent has unlinked from the account.
-    """
+def _is_unlinked(database: Database, mails: list[str], owners: list[str]) -> bool:
     separate = graph.find_neighbours(database, owners, graph.PairState.SEPARATE)
-    is_unlinked = any(graph.to_member(database, name) in separate for name in mails)
-    if included.isdisjoint(mails):
-        was_shared = _has_tombstone(database, to_shared_name(address))
-        is_own = included.issuperset(owners) and not (is_unlinked or was_shared)
-        return (mails if is_own else []), []
-    is_one_person = len(owners) == 1 and not is_unlinked and _proves_account(database, address)
-    return mails, owners if is_one_person else []
+    return any(graph.to_member(database, name) in separate for name in mails)
+
+
+def _was_shared(database: Database, address: str) -> bool:
+    return _has_tombstone(database, to_shared_name(address))
 
 
 def _proves_account(database: Database, address: str) -> bool:
