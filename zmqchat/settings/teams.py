@@ -48,6 +48,11 @@ class TeamDirectory:
         """Return an account's access. ``role`` is used if the account is not in the directory."""
         return self._viewers.get(user) or Viewer(user, self._visible_teams(role, frozenset()))
 
+    @property
+    def viewers(self) -> Mapping[str, Viewer]:
+        """A snapshot of every account's access."""
+        return self._viewers
+
     def members(self, team: str | None) -> frozenset[str]:
         """Return a team's enabled members, excluding auditors."""
         return self._members.get(team or "", frozenset())

@@ -57,6 +57,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
 After "urgent" and "give", an answer stays in the statistics; see `wait_rules.requeue`.
 
 1. With automatic assignment, a closed case loses its assignee, who may be at the limit.
+   It always loses one who is not in its restricted team.
 2. After "done", or during a snooze with a time; see docs/owners/closing.md.
 3. Open, if the customer waits.
 4. An unanswered question is snoozed for `UNANSWERED_SNOOZE_MS` if the agent sets no time.

@@ -89,7 +89,7 @@ class SnoozeState(msgspec.Struct, frozen=True, gc=False):
 class CaseState(msgspec.Struct, frozen=True, gc=False):
     """Everything that the rules know about a conversation.
 
-    The rules for new messages use only the first five fields, which the writer has at hand.
+    The rules for new messages use only the first six fields, which the writer has at hand.
     """
 
     is_done: bool
@@ -97,6 +97,7 @@ class CaseState(msgspec.Struct, frozen=True, gc=False):
     assignee: str | None
     last_seq: int
     person_asked_at: int = 0  # see `case_rules.wants_person`
+    is_with_outsider: bool = False  # the assignee is not in the case's restricted team
     version: int = 0
     team: str | None = None
     is_urgent: bool = False

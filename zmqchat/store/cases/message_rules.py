@@ -40,9 +40,14 @@ _ANSWERED: Final = WaitEnd.ANSWERED  # cached, because looking up an enum member
 def _customer_wrote(case: CaseState, event: events.CustomerWrote, now_ms: int) -> Change:
     if event.is_thanks or (case.waiting_since is not None and not case.is_done):
         return Change(case)
-    assignee = None if case.is_done and event.auto_assign else case.assignee
+    assignee = _next_assignee(case, auto_assign=event.auto_assign)
     since = case.waiting_since or now_ms
     return Change(replace(case, is_done=False, waiting_since=since, assignee=assignee))
+
+
+def _next_assignee(case: CaseState, *, auto_assign: bool) -> str | None:
+    """Return who has the case after the customer's question."""
+    return None if case.is_done and (auto_assign or case.is_with_outsider) else case.assignee
 
 
 def _person_requested(case: CaseState, event: events.PersonRequested, now_ms: int) -> Change:
@@ -74,7 +79,7 @@ def _customer_edited(case: CaseState, event: events.CustomerEdited, now_ms: int)
     """Any edit may add a question, even if the original was answered or only said thanks."""
     if event.is_thanks:
         return Change(case)
-    assignee = None if case.is_done and event.auto_assign else case.assignee
+    assignee = _next_assignee(case, auto_assign=event.auto_assign)
     queued = waits.start(replace(case, assignee=assignee), now_ms)
     return steps.explain_requeue(case, queued, RequeueReason.EDITED)
 

@@ -1,7 +1,7 @@
 """Write transactions for nodes and CLI commands. A transaction never overlaps an erasure."""
 
 import contextlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager
 
 import peewee
@@ -17,6 +17,7 @@ from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.migrate import SchemaState
 from zmqchat.store.db.quiet_entries import QuietEntries
+from zmqchat.store.db.visibility import Viewer
 
 ProgressCallback = Callable[[str], None]  # receives the progress of a long operation
 
@@ -45,6 +46,7 @@ class Transactions:
         self.reader = self.database if reader is None else reader
         self.node = ""  # the name of this node for the audit log, "" for a CLI command
         self.masking: Masking | None = None  # None if a command has not read the settings
+        self.viewers: Mapping[str, Viewer] = {}  # of the staff; known only on a node
         self.erased_names = erased_names
         self.events = Events(statements)
         self.quiet_entries = QuietEntries()

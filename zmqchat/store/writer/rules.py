@@ -8,6 +8,7 @@ from zmqchat.config.sections.data import Masking
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.db.events import Receiver
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.writer.routing import Router
 
 
@@ -19,6 +20,7 @@ class StoreRules:
     masking: Masking = field(default_factory=Masking)
     deadlines: DeadlineRules = field(default_factory=lambda: DeadlineRules(Config(nodes=[])))
     router: Router | None = None  # None without teams and automatic assignment
+    viewers: Mapping[str, Viewer] = field(default_factory=dict)  # of the staff, by account
     keep_done_on_thanks: bool = False
     site_names: Collection[str] | None = None  # None in open mode, where any name can connect
     per_sender_channels: Collection[str] = ()  # of the mailboxes without threads
