@@ -1,11 +1,12 @@
-"""*Back* to a page in the back/forward cache; the other files test *Back* to a page that reloads."""
+"""*Back* to a page in the back/forward cache; in other files, *Back* loads the page again."""
 
 import pytest
 
 from tests.pages.mail.test_mailed_links import rating_link
 from tests.support.browser.history import History, launch_with_cache
+from tests.support.browser.one_domain import shop_on_one_domain
 from tests.support.browser.pages import CustomerPage, Windows
-from tests.support.browser.sites import open_page, shop_and_cluster, token_of
+from tests.support.browser.sites import Widget, open_page, shop_and_cluster, token_of, who
 from zmqchat.store.messages import forgetting
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -32,6 +33,13 @@ def windows(caching_browser):
 @pytest.fixture
 def shop(tmp_path, windows):
     with shop_and_cluster(tmp_path) as (site, _):
+        yield site
+        windows.close()
+
+
+@pytest.fixture
+def sharing_shop(tmp_path, windows):
+    with shop_on_one_domain(tmp_path) as (site, _):
         yield site
         windows.close()
 
@@ -83,8 +91,8 @@ def test_the_chat_stays_hidden_offline_after_forget_on_a_later_page(windows, sta
     customer.sees(SECRET)
     history = leave(page, f"{staff.urls[0]}/?later")
     customer.sees(SECRET)
-    with page.expect_navigation():
-        customer.forget()
+    customer.forget()
+    page.get_by_role("button", name="Start a new conversation").wait_for()
     page.context.set_offline(True)
     history.back()
     history.is_error_page(never=SECRET)
@@ -131,3 +139,46 @@ def test_a_cached_page_asks_for_its_user_again(windows, shop):
     stored = history.evaluate("JSON.stringify(localStorage)")
     assert "shop:new" in stored
     assert "shop:old" not in stored
+
+
+@pytest.mark.parametrize("way", ["forget", "shutdown"])
+def test_the_full_page_stays_hidden_offline_after_leaving_in_the_shop(windows, sharing_shop, way):
+    shop = sharing_shop
+    calls = f'zmqchat("identify", {who("ann", "Ann")})' if way == "shutdown" else ""
+    widget = Widget(windows.page(shop.origin + shop.page(calls)))
+    page = widget.page
+    widget.launcher.click()
+    widget.say(SECRET)
+    page.goto(f"{shop.chat}/?site=shop")
+    CustomerPage(page).sees(SECRET)
+    history = leave(page, shop.origin + shop.page(calls))
+    widget.call("open")
+    widget.sees(SECRET)
+    if way == "shutdown":
+        widget.call("shutdown")
+    else:
+        widget.frame.locator("#settings-button").click()
+        widget.frame.locator("#forget").click()
+        widget.frame.get_by_role("button", name="Forget it").click()
+        widget.is_new()
+    page.context.set_offline(True)
+    history.back()
+    history.is_error_page(never=SECRET)
+
+
+def test_the_widget_is_empty_after_forget_on_the_full_page(windows, sharing_shop):
+    shop = sharing_shop
+    widget = Widget(windows.page(shop.origin + shop.page()))
+    page = widget.page
+    widget.launcher.click()
+    widget.say(SECRET)
+    widget.box.fill(f"Again: {SECRET}")
+    history = leave(page, f"{shop.chat}/?site=shop")
+    customer = CustomerPage(page)
+    customer.sees(SECRET)
+    with page.expect_navigation():
+        customer.forget()
+    history.back()
+    history.evaluate("zmqchat('open')")
+    history.shows("Connected", never=SECRET)
+    assert SECRET not in history.evaluate("JSON.stringify(localStorage)")

@@ -9,7 +9,8 @@ from selenium.webdriver.support.ui import WebDriverWait
 from tests.pages.widget.focus import AFTER_SECOND_TRY
 from tests.support.browser import engines
 from tests.support.browser.ime import IMITATE
-from tests.support.browser.sites import AGENT, shop_and_cluster
+from tests.support.browser.one_domain import resolve_locally, shop_on_one_domain
+from tests.support.browser.sites import AGENT, shop_and_cluster, who
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S
 from zmqchat.web.assets.bundle import PAGES_DIR
@@ -49,6 +50,10 @@ class Window:
 
     def sees(self, text):
         self.until(text, lambda: text in self.visible("[role=log]").text)
+
+    def is_new(self):
+        self.visible("body:has(#status[data-state=online]) [role=log][aria-busy=false]")
+        assert self.browser.find_elements(By.CSS_SELECTOR, ".message") == []
 
     def has_cursor(self):
         script = "return document.hasFocus() && document.activeElement.id === 'text'"
@@ -112,6 +117,38 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         browser.get(page)  # the chat reopens by itself
         browser.switch_to.frame(window.in_widget("iframe"))
         window.sees("It left today.")
+
+
+@pytest.mark.parametrize("engine", [engines.firefox, engines.webkit])
+def test_widget_and_full_page_share_a_customer_until_shutdown(tmp_path, engine):
+    domain, env = "shop.localhost", ()
+    if engine is engines.webkit:  # under an unknown top-level domain, it refuses a frame's cookies
+        domain = "shop.home.arpa"
+        env = resolve_locally(tmp_path, domain)
+    with shop_on_one_domain(tmp_path, domain) as (shop, _), engine(tmp_path, *env) as browser:
+        window, full_page = Window(browser), f"{shop.chat}/?site=shop"
+        for calls in ("", f'zmqchat("identify", {who("ann", "Ann")})'):
+            page = shop.origin + shop.page(calls)
+            browser.get(page)
+            window.open_widget()
+            window.type("Where is my parcel?")
+            window.toggle_widget(is_open=True)
+            browser.get(full_page)
+            window.sees("Where is my parcel?")
+            window.visible("#text").click()
+            window.type("And my invoice?")
+            browser.get(page)
+            window.open_widget()
+            window.sees("And my invoice?")
+            browser.switch_to.default_content()
+            browser.execute_script('zmqchat("shutdown")')
+
+            browser.back()
+            window.is_new()
+            browser.get(shop.origin + shop.page())
+            window.open_widget()
+            window.is_new()
+            window.toggle_widget(is_open=True)
 
 
 @pytest.mark.parametrize("engine", [engines.firefox, engines.webkit])

@@ -37,7 +37,7 @@ def firefox(folder: Path) -> Iterator[WebDriver]:
 
 
 @contextlib.contextmanager
-def webkit(folder: Path) -> Iterator[WebDriver]:
+def webkit(folder: Path, *env: str) -> Iterator[WebDriver]:
     """WebKitGTK has no headless mode, so it gets a virtual screen."""
     driver, screen = _program("WebKitWebDriver"), _program("Xvfb")
     options = webdriver.WebKitGTKOptions()
@@ -47,7 +47,7 @@ def webkit(folder: Path) -> Iterator[WebDriver]:
     argv = (screen, "-displayfd", "1", "-nolisten", "tcp", "-screen", "0", "1440x960x24")
     with Process(folder / "xvfb.log", argv) as xvfb:
         display = f"DISPLAY=:{xvfb.expect(r'([0-9]+)')[1]}"
-        argv = (display, "WEBKIT_DISABLE_COMPOSITING_MODE=1", driver, f"--port={port}")
+        argv = (display, "WEBKIT_DISABLE_COMPOSITING_MODE=1", *env, driver, f"--port={port}")
         with _session(folder, argv, port, options) as browser:
             yield browser
 

@@ -11,6 +11,11 @@ from playwright.sync_api import Browser, BrowserType, Error, Page
 from tests.support.browser import ARGUMENTS, launch
 from tests.support.processes import wait_until
 
+# DevTools can miss the restore of a page that reloads at once.
+RECORD_RESTORE = """addEventListener("pageshow", ({ persisted }) => {
+    if (persisted) document.cookie = "restored=1";
+})"""
+
 
 def launch_with_cache(browser_type: BrowserType) -> Browser:
     return launch(
@@ -23,31 +28,37 @@ def launch_with_cache(browser_type: BrowserType) -> Browser:
 
 
 class History:
-    """Leaves a tab's page, returns to it, and reads what the tab shows."""
+    """Returns once to the page that a tab has now, and reads what the tab shows."""
 
     def __init__(self, page: Page) -> None:
         self._devtools = page.context.new_cdp_session(page)
-        self._navigations: list[str] = []
+        self._context = page.context
         self._has_failed = False
         self._obstacles: list[object] = []
         self._devtools.on("Page.frameNavigated", self._on_navigated)
-        self._devtools.on("Page.backForwardCacheNotUsed", lambda why: self._obstacles.append(why))
+        self._devtools.on("Page.backForwardCacheNotUsed", self._on_not_cached)
         self._devtools.send("Page.enable")
+        self.evaluate(RECORD_RESTORE)
 
     def _on_navigated(self, event: dict[str, Any]) -> None:
         if "parentId" not in event["frame"]:
-            self._navigations.append(event["type"])
             self._has_failed = "unreachableUrl" in event["frame"]
+
+    def _on_not_cached(self, event: dict[str, Any]) -> None:
+        self._obstacles += event["notRestoredExplanations"]
 
     def back(self) -> None:
         """Press *Back*, and fail unless the page comes from the cache."""
-        self.evaluate("0")  # receives the events of earlier navigations
-        self._navigations.clear()
         history = self._devtools.send("Page.getNavigationHistory")
         entry = history["entries"][history["currentIndex"] - 1]
         self._devtools.send("Page.navigateToHistoryEntry", {"entryId": entry["id"]})
-        wait_until(lambda: self.read() is not None and self._navigations, "Back", state=self.read)
-        assert self._navigations[0] == "BackForwardCacheRestore", self._obstacles
+
+        def is_decided() -> bool:
+            names = [cookie["name"] for cookie in self._context.cookies()]
+            return "restored" in names or bool(self._obstacles)
+
+        wait_until(is_decided, "Back", state=self.read)
+        assert not self._obstacles, self._obstacles
 
     def evaluate(self, script: str) -> Any:
         reply = self._devtools.send("Runtime.evaluate", {"expression": script})
