@@ -87,6 +87,14 @@ class Details(msgspec.Struct, frozen=True, omit_defaults=True):
         """Where e-mails go: the entered address, or else the site's; "" if there is none."""
         return self.email or self.proven.email or self.said.email
 
+    def gets_mail_at(self, address: str) -> bool:
+        """Whether a chat's e-mails go to this address. Any other that it once had is *former*."""
+        return bool(address) and _to_comparable(address) == _to_comparable(self.preferred_email)
+
+
+def _to_comparable(address: str) -> str:
+    return (clean_email(address) if is_email(address) else address).lower()
+
 
 class Edits(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     """Where the current values came from. One applies only while it equals the current value."""
@@ -96,6 +104,7 @@ class Edits(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     email: str = ""
     links_revoked_at: int = 0  # links in earlier e-mails no longer open the conversation
     verified_email: str = ""  # its link was opened in the browser that had entered it
+    disowned: tuple[str, ...] = ()  # hashes of the addresses whose holders refused the conversation
 
 
 AddressSource = Literal["customer", "agent", "site", "page", "channel"]

@@ -25,6 +25,7 @@ class FailureReason(enum.StrEnum):
 
     NO_SUCH_ADDRESS = "no_such_address"
     NO_RECIPIENT = "no_recipient"  # the mail that it answers has no usable address
+    WRONG_RECIPIENT = "wrong_recipient"  # its recipient has chosen "This isn't my conversation"
     MAILBOX_FULL = "mailbox_full"
     REFUSED = "refused"  # the recipient or the content, for another reason
     UNAVAILABLE = "unavailable"  # the service does not work

@@ -19,6 +19,7 @@ from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import CustomerDetailsTable, SettingTable, UserTable
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.persons import PersonLinkTable
+from zmqchat.store.outbound import former_addresses
 
 _UNSUBSCRIBED_PREFIX = "no_mail_"  # see `customer_profile.address_key`
 _LINKED, _SEPARATE = ("linked", "proven"), "separate"  # see `PairState`
@@ -114,6 +115,7 @@ class CustomerChanges:
             if not (is_changed or is_revoked):
                 continue
             customer_profile.lock(self._transactions, self._now_ms, name)
+            since_ms = edits.links_revoked_at
             if is_revoked:
                 edits = replace(new_edits, name=edits.name, replaced_name=edits.replaced_name)
                 self._report_revoked(name)
@@ -124,6 +126,12 @@ class CustomerChanges:
             customer_profile.save(self._database, name, details if is_changed else old, edits)
             if is_changed:
                 self._result.kept.append(f"changed: the e-mail address of {name!r}")
+                address, transactions = old.preferred_email, self._transactions
+                is_disowned = customer_profile.is_disowned(transactions, name, edits, address)
+                if is_disowned and not details.gets_mail_at(address):
+                    former_addresses.undo_reading(
+                        transactions, self._now_ms, name, address, since_ms
+                    )
 
     def end_link_access(self, later: Iterable[tuple[str, EndedAccess]]) -> None:
         for name, ended in later:

@@ -15,7 +15,7 @@ from zmqchat.outbound.sender import POLL_INTERVAL_S, SenderContext
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.messages.delivery_states import Recorded
-from zmqchat.store.outbound import channel_answers
+from zmqchat.store.outbound import channel_answers, former_addresses
 from zmqchat.store.outbound.channel_answers import ChannelStep, EditCheck, QueuedAnswer
 from zmqchat.store.outbound.event_queue import BATCH_EVENTS, QueuedEvent
 
@@ -69,6 +69,9 @@ class ChannelTransport:
             recorded = await self._store.write(channel_answers.give_up, customer, [first.row], None)
             self._on_recorded(customer, recorded)
             return Outcome(Verdict.DROPPED)
+        if first.is_to_former_address:  # the change of the address has not moved it yet
+            await self._store.write(former_addresses.reroute, customer)
+            return Outcome(Verdict.SKIPPED, 0)
         if first.route.letter:
             queued = await self._store.read(channel_answers.read_letter, first)
         elif await self._expects_more(backlog, customer):

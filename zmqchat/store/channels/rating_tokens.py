@@ -9,6 +9,7 @@ from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.tokens import RATING_ROLE, UserToken
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_history, cases, topics
+from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import conversations
 from zmqchat.store.models import MessageTable
@@ -38,6 +39,9 @@ def _can_be_rated(database: Database, answer: Message) -> bool:
         return False
     account = accounts.find(database, customer)
     if account is not None and account.disabled:
+        return False
+    sent_by = routes.find_for_answers(database, customer, [answer.seq])
+    if routes.filter_former(database, customer, sent_by.values()):
         return False
     closing = cases.find_rating_or_closing(database, customer)
     if closing is not None and closing.reason in UNRATED_REASONS:

@@ -5,10 +5,12 @@ a channel therefore adds a route for its own seq.
 
 An answer that is scheduled, has a quote or names a route is *pinned*: it has a separate row.
 A messenger's customer has no rows: every answer goes to their current address.
+
+A chat's route to a former address only records the past: no further answer takes it.
 """
 
 import hashlib
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple
 
 import msgspec
@@ -26,7 +28,7 @@ from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery, insert_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
-from zmqchat.store.messages import conversations
+from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
@@ -75,6 +77,39 @@ def pin(database: Database, at_ms: int, customer: str, key: str, route: ReplyRou
         _insert(database, route, customer=customer, answer=key, seq=0, at=at_ms)
 
 
+def filter_former(
+    database: Database, customer: str, candidates: Iterable[ReplyRoute]
+) -> set[ReplyRoute]:
+    """Return the routes to an address that a chat has lost. An e-mail conversation loses none."""
+    by_mail = [] if get_customer_channel(customer) else [one for one in candidates if one.channel]
+    if not by_mail:
+        return set()
+    details = customer_profile.find(database, customer)
+    return {route for route in by_mail if not details.gets_mail_at(route.to)}
+
+
+def is_former(database: Database, customer: str, route: ReplyRoute) -> bool:
+    return bool(filter_former(database, customer, [route]))
+
+
+def end_former(database: Database, now_ms: int, customer: str) -> None:
+    """End the last route if it is former, so that it stays ended if the address returns."""
+    if filter_former(database, customer, _find_after(database, customer, [_AFTER_ALL]).values()):
+        add(database, now_ms, customer, conversations.last_seq(database, customer), ReplyRoute())
+
+
+def move_former(database: Database, now_ms: int, customer: str, seqs: Collection[int]) -> set[int]:
+    """Pin those of these answers to the chat whose route is former, and return their seqs."""
+    found = find_for_answers(database, customer, seqs)
+    former = filter_former(database, customer, found.values())
+    moved = [seq for seq, route in found.items() if route in former]
+    for _, _, *identity in _select_written_after(database, customer, moved) if moved else ():
+        key = answer_key(*identity)
+        unpin(database, customer, key)
+        pin(database, now_ms, customer, key, ReplyRoute())
+    return set(moved)
+
+
 def unpin(database: Database, customer: str, key: str) -> None:
     table = ReplyRouteTable
     table.delete().where(table.customer == customer, table.answer == key).execute(database)
@@ -92,7 +127,9 @@ def _select_pinned(customer: str, keys: list[str]) -> Any:
 
 
 def find(database: Database, customer: str, row: int) -> ReplyRoute | None:
-    return next((decode(route) for (route,) in _select_row(database, customer, row)), None)
+    """Return the route that an answer names, unless it is gone or former."""
+    found = (decode(route) for (route,) in _select_row(database, customer, row))
+    return next((route for route in found if not is_former(database, customer, route)), None)
 
 
 @PreparedQuery
@@ -220,9 +257,14 @@ def _default_route(database: Database, customer: str) -> ReplyRoute:
 
 
 def find_current(database: Database, customer: str) -> CurrentRoute | None:
-    """Return a conversation's last route to a channel, if it has ever had one."""
+    """Return a conversation's last route to a channel, unless it has none or that is former."""
     if not filter_customers(database, [customer]):  # most chats, which then take one query
         return None
+    last = _find_last(database, customer)
+    return None if last is None or is_former(database, customer, last.route) else last
+
+
+def _find_last(database: Database, customer: str) -> CurrentRoute | None:
     if route := _find_after(database, customer, [_AFTER_ALL]).get(_AFTER_ALL):
         return CurrentRoute(route, is_active=True)
     recent = list_recent(database, customer, 2)  # `change` never adds two rows for the chat

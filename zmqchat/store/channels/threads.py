@@ -66,15 +66,19 @@ def _find_quoted(database: Database, customer: str, seq: int) -> ReplyRoute | No
     recent = routes.list_recent(database, customer, routes.RECENT)
     quoted = next((route for route in recent if seq in route.question_seqs), None)
     quoted = quoted or routes.find_for_answers(database, customer, [seq]).get(seq)
-    return quoted and routes.find_newest(database, customer, quoted)
+    if quoted is None or routes.is_former(database, customer, quoted):
+        return None
+    return routes.find_newest(database, customer, quoted)
 
 
 def list_recent(database: Database, customer: str) -> list[ChannelThread]:
     """Return the threads of the recent routes, the current one first."""
     parts, questions = dict[int, dict[tuple[int, ...], ThreadPart]](), dict[int, int]()
     redirected = _list_redirected(database, customer)
-    for row, route in routes.list_rows(database, customer, routes.RECENT):
-        if route.channel:
+    rows = routes.list_rows(database, customer, routes.RECENT)
+    former = routes.filter_former(database, customer, (route for _, route in rows))
+    for row, route in rows:
+        if route.channel and route not in former:
             thread, seqs = route.first_seq, list(route.question_seqs)
             part = ThreadPart(
                 row, route.to, route.copies, route.offered_copies, route.subject, seqs
@@ -215,7 +219,8 @@ def _read_scheduled(database: Database, customer: str) -> list[tuple[str, int, R
     rows = _select_scheduled(database, customer, routes.RECENT)
     by_key = {routes.answer_key(author, one): (one, seq) for author, one, seq in rows}
     pinned = routes.find_pinned(database, customer, list(by_key)) if rows else {}
-    return [(*by_key[key], route) for key, route in pinned.items() if route.channel]
+    former = routes.filter_former(database, customer, pinned.values())
+    return [(*by_key[key], one) for key, one in pinned.items() if one.channel and one not in former]
 
 
 @PreparedQuery

@@ -156,6 +156,10 @@ class Events:
     def add_customer_edit(self, cursor: Cursor, customer: str, now_ms: int) -> None:
         self._add(cursor, EventKind.CUSTOMER, customer, None, now_ms)
 
+    def add_chat_mail(self, cursor: Cursor, customer: str, message: int, now_ms: int) -> None:
+        """Queue the chat mail of a stored answer; ``message`` is its id."""
+        self._add(cursor, EventKind.ANSWER, customer, message, now_ms)
+
     def add_edit(self, cursor: Cursor, message: MessageRow, now_ms: int) -> None:
         """Queue an edit event. If an agent's reply was edited, queue its chat mail again too."""
         is_answer = message.author != message.conversation and not message.is_withdrawn

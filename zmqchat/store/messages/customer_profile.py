@@ -9,7 +9,13 @@ from typing import Any
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.customer_profile import Details, Edits, clean_email, smtp_address
+from zmqchat.protocol.customer_profile import (
+    CustomerAttributes,
+    Details,
+    Edits,
+    clean_email,
+    smtp_address,
+)
 from zmqchat.protocol.tokens import LinkAccess
 from zmqchat.store.accounts import link_access
 from zmqchat.store.db import key_values
@@ -19,6 +25,8 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.store.models import CustomerDetailsTable, fetch_rows
+
+MAX_DISOWNED = 20  # per customer
 
 _encode = msgspec.json.Encoder().encode
 _decode = msgspec.json.Decoder(Details).decode
@@ -71,7 +79,8 @@ def update(
     def changed(details: Details, edits: Edits) -> tuple[Details, Edits]:
         if "email" in changes:  # the address is now the customer's own
             edits = msgspec.structs.replace(edits, email="")
-        return msgspec.structs.replace(details, **changes), edits
+        details = msgspec.structs.replace(details, **changes)
+        return drop_disowned(transactions, customer, details, edits), edits
 
     current = find_with_edits(transactions.reader, customer)
     if changed(*current) == current:
@@ -83,6 +92,36 @@ def update(
             edits = revoke_links(transactions, now_ms, customer, old_details, edits, keep=link)
         save(transactions.database, customer, details, edits)
         return details, edits, True
+
+
+def add_disowned(transactions: Transactions, customer: str, edits: Edits, address: str) -> Edits:
+    key = _to_disowned_key(transactions, customer, address)
+    others = (one for one in edits.disowned if one != key)
+    return msgspec.structs.replace(edits, disowned=(*others, key)[-MAX_DISOWNED:])
+
+
+def is_disowned(transactions: Transactions, customer: str, edits: Edits, address: str) -> bool:
+    return bool(edits.disowned and address) and (
+        _to_disowned_key(transactions, customer, address) in edits.disowned
+    )
+
+
+def _to_disowned_key(transactions: Transactions, customer: str, address: str) -> str:
+    return transactions.erased_names.hash_name(f"disowned for {customer}: {address.lower()}")[:16]
+
+
+def drop_disowned(
+    transactions: Transactions, customer: str, details: Details, edits: Edits
+) -> Details:
+    """Remove a disowned address that a site repeats with each visit, unless it was also entered."""
+
+    def drop(given: CustomerAttributes) -> CustomerAttributes:
+        is_entered = given.email.lower() == details.email.lower()
+        if is_entered or not is_disowned(transactions, customer, edits, given.email):
+            return given
+        return msgspec.structs.replace(given, email="", is_email_verified=False)
+
+    return msgspec.structs.replace(details, said=drop(details.said), proven=drop(details.proven))
 
 
 def changes_address(old: Details, new: Details) -> bool:

@@ -1,12 +1,27 @@
 """*Forget* and *This isn't my conversation*, which end access and delete no message."""
 
+from typing import NamedTuple
+
 from msgspec.structs import replace
 
-from zmqchat.protocol.customer_profile import CustomerAttributes, Details, Edits
+from zmqchat.protocol.customer_profile import Edits
 from zmqchat.protocol.tokens import LinkAccess
 from zmqchat.store.accounts import link_access
+from zmqchat.store.cases import topics
+from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages.delivery_states import Recorded
+from zmqchat.store.outbound import former_addresses
+
+
+class Disowned(NamedTuple):
+    """The effects of `disown`."""
+
+    removed: str  # the address that e-mails went to
+    remaining: str  # the one that they now go to
+    recorded: Recorded
+    read_seq: int  # the customer's read mark
 
 
 def forget(transactions: Transactions, customer: str, *, is_visitor: bool) -> None:
@@ -18,32 +33,30 @@ def forget(transactions: Transactions, customer: str, *, is_visitor: bool) -> No
             link_access.end_all(transactions, now_ms, customer)
 
 
-def disown(transactions: Transactions, customer: str, link: LinkAccess) -> tuple[str, str]:
-    """Remove the address that e-mails go to, and end its links and all access from them.
+def disown(transactions: Transactions, customer: str, link: LinkAccess) -> Disowned | None:
+    """Remove the address that e-mails go to, end all access from its links, and undo its reading.
 
-    Return the address that e-mails went to, and the one that they now go to.
+    Return None if the link's address has just been corrected.
     """
     database = transactions.database
     with transactions.write() as now_ms:
+        lock_case(database, customer)
         details, edits = customer_profile.lock(transactions, now_ms, customer)
-        address = details.preferred_email
-        if link_access.read(database, customer).covers(link):  # it has just been corrected
-            return address, address
-        details = _remove_address(details, address.lower())
+        if link_access.read(database, customer).covers(link):
+            return None
+        address, since_ms = details.preferred_email, edits.links_revoked_at
         edits = replace(_end_links(edits, now_ms), email="", verified_email="")
+        edits = customer_profile.add_disowned(transactions, customer, edits, address)
+        details = replace(details, email="")
+        details = customer_profile.drop_disowned(transactions, customer, details, edits)
         customer_profile.save(database, customer, details, edits)
         link_access.end(transactions, now_ms, customer)
-        return address, details.preferred_email
+        recorded = former_addresses.undo_reading(transactions, now_ms, customer, address, since_ms)
+        row = topics.find_conversation(database, customer)
+        read_seq = row.customer_read_seq if row else 0
+        return Disowned(address, details.preferred_email, recorded, read_seq)
 
 
 def _end_links(edits: Edits, now_ms: int) -> Edits:
     """Links are dated in seconds. This ends the current one, and the mailer uses the next."""
     return replace(edits, links_revoked_at=max(edits.links_revoked_at, now_ms) + 1000)
-
-
-def _remove_address(details: Details, address: str) -> Details:
-    def remove(given: CustomerAttributes) -> CustomerAttributes:
-        is_same = given.email.lower() == address
-        return replace(given, email="", is_email_verified=False) if is_same else given
-
-    return replace(details, email="", said=remove(details.said), proven=remove(details.proven))

@@ -133,6 +133,16 @@ def was_sent(database: Database, customer: str, recipient_hash: str, since_ms: i
     return bool(query.where(DeliveryStateTable.state == str(DeliveryState.SENT)).exists(database))
 
 
+def find_first_mailed(
+    database: Database, customer: str, recipient_hash: str, since_ms: int, *, after_seq: int
+) -> int | None:
+    """Return the seq of the first answer after a message that may have reached this address."""
+    has_left = DeliveryStateTable.state.in_([str(DeliveryState.SENT), str(DeliveryState.UNKNOWN)])
+    query = _select_attempts(customer, recipient_hash, since_ms).select(fn.MIN(MessageTable.seq))
+    seq: int | None = query.where(has_left, MessageTable.seq > after_seq).scalar(database)
+    return seq
+
+
 def has_bounced(database: Database, customer: str, recipient_hash: str, since_ms: int) -> bool:
     """Whether the last attempt to this address did not find it, even if the answer is read."""
     query = _select_attempts(customer, recipient_hash, since_ms).where(_IS_MAIL)

@@ -72,6 +72,7 @@ class QueuedAnswer(NamedTuple):
     attempt: int
     is_automatic: bool  # by a bot, or a reminder
     is_claimed: bool
+    is_to_former_address: bool = False
 
 
 def get_kind(customer: str) -> str:
@@ -118,7 +119,11 @@ class ChannelRouter:
 
     def _queue(self, customer: str, ids: Sequence[int], now_ms: int) -> list[int]:
         database, taken = self._database, []
-        for answer in _find_routed(database, customer, MessageTable.id.in_(ids)):
+        routed = _find_routed(database, customer, MessageTable.id.in_(ids))
+        if routed and not get_customer_channel(customer):
+            moved = routes.move_former(database, now_ms, customer, [one.seq for one in routed])
+            routed = [one for one in routed if one.seq not in moved]
+        for answer in routed:
             _add_event(database, answer, now_ms, self.delays_ms.get(answer.channel, 0))
             DeliveryStateTable.insert(
                 conversation=answer.conversation,
@@ -208,14 +213,13 @@ def read(database: Database, customer: str, messages: Mapping[int, Message]) -> 
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == author)
         .where(EventTable.id.in_(list(messages)))
     )
-    answers = []
+    answers, former = [], routes.filter_former(database, customer, found.values())
     for row, seq, auto, claim in fetch_rows(database, query.order_by(EventTable.id)):
         route = found.get(seq, ReplyRoute())
+        flags = (bool(auto), bool(claim), route in former)
         if auto and messages[row].agent is None:  # unlike a bot's answer; see RFC 3834
             route = replace(route, copies=())
-        answers.append(
-            QueuedAnswer(row, messages[row], route, attempts[seq], bool(auto), bool(claim))
-        )
+        answers.append(QueuedAnswer(row, messages[row], route, attempts[seq], *flags))
     return answers
 
 
@@ -268,11 +272,12 @@ def claim(
     *,
     is_repeatable: bool = False,
 ) -> bool:
-    """Claim all answers, or return False if one is claimed by another node or no longer queued."""
-    database = transactions.database
+    """Claim all answers; return False if one has another claim, or must no longer be sent."""
+    database, customer = transactions.database, answers[0].message.conversation
     with transactions.write():
-        lock_case(database, answers[0].message.conversation)
-        if len(rows := _list_own(database, answers, token)) < len(answers):
+        lock_case(database, customer)
+        rows = _list_own(database, answers, token)
+        if len(rows) < len(answers) or routes.is_former(database, customer, answers[0].route):
             return False
         if step:
             step(database)
@@ -317,7 +322,7 @@ def finish(
         late = own if is_final else (DeliveryState.FAILED, reason or FailureReason.UNAVAILABLE)
         results = [
             DeliveryResult(message.seq, *(own if row in rows else late), message.version, attempt)
-            for row, message, _, attempt, _, _ in answers
+            for row, message, _, attempt, *_ in answers
             if has_claimed or row in rows
         ]
         return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)

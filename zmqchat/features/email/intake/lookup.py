@@ -21,7 +21,7 @@ from zmqchat.features.email.intake.placement import (
 from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.email.reading.mail import Mail
-from zmqchat.protocol.channels import MAX_COPIES, uses_messenger
+from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute, uses_messenger
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses, contacts, routes
@@ -32,7 +32,6 @@ from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import ConversationTable, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
-from zmqchat.store.person import Person
 
 RECENT_ROUTES = 50  # searched for the thread of a reply
 RECENT_THREADS = 2 * MAX_WAITING_THREADS  # of a contact
@@ -100,8 +99,10 @@ def find_place(database: Database, arrival: Arrival) -> Aside | Placement:
 def _read_answered(database: Database, sent: SentMail) -> MailTarget:
     if (known := addresses.find_by_customer(database, sent.customer)) is None:
         known = ChannelAddress(CHANNEL_PREFIX + sent.mailbox, "", sent.customer, is_verified=False)
-    is_proven = sent.to in list_owned(database, sent.customer)
-    return _read_target(database, known)._replace(to=sent.to, is_proven=is_proven)
+    is_former = routes.is_former(database, sent.customer, ReplyRoute(known.channel, sent.to))
+    is_proven = not is_former and sent.to in list_owned(database, sent.customer)
+    target = _read_target(database, known)
+    return target._replace(to=sent.to, is_proven=is_proven, is_former=is_former)
 
 
 def _read_target(database: Database, known: ChannelAddress) -> MailTarget:
@@ -227,20 +228,13 @@ def to_address_name(address: str) -> str:
 
 
 def list_owned(database: Database, customer: str) -> list[str]:
-    """List the addresses whose mail belongs to a customer; export and erasure match only these.
+    """List a customer's verified addresses. Others may share them; see `privacy.ownership`.
 
     An address in a chat counts only once it is verified, since a visitor can type any address.
     """
-    if customer.startswith(_ADDRESS_NAME_PREFIX):
-        return [customer.removeprefix(_ADDRESS_NAME_PREFIX)]
     if uses_messenger(customer):  # its address there proves nothing, even if it looks like one
         return []
     if (own := addresses.find_by_customer(database, customer)) is not None:
         return [own.address] if own.address else []
     entered = list_addresses(*customer_profile.find_with_edits(database, customer))
     return [normalize_address(one.address) for one in entered if one.verified]
-
-
-def list_to_erase(database: Database, person: Person) -> list[str]:
-    """List the addresses that an erasure covers."""
-    return [person.address] if person.address else list_owned(database, person.name)

@@ -39,7 +39,9 @@ class ForgetHandler(ApiHandler):
         e-mailed with a link that works.
 
         `{notMine: true}` requires an identity from a link. It removes the address that e-mails go
-        to, and ends only the links and the identities that came from them.
+        to, and ends only the links and the identities that came from them. The answers that were
+        e-mailed there since the customer's last chat message become unread, and fail with
+        `wrong_recipient`.
 
         If the caller's identity has ended, a repeat is `unauthenticated`.
         """
@@ -60,9 +62,13 @@ class ForgetHandler(ApiHandler):
         link, services = self.caller.link, self.services
         if link is None:
             raise Refused(ErrorCode.FORBIDDEN, "notMine requires an identity from an e-mail's link")
-        removed, remaining = await services.store.write(forgetting.disown, name, link)
+        disowned = await services.store.write(forgetting.disown, name, link)
         services.chat.notify_account_changed()
-        if removed != remaining:
-            await services.outbound.mailer.on_address_changed(name, removed, remaining)
+        if disowned is not None:
+            mailer = services.outbound.mailer
+            if disowned.recorded.has_changed:
+                services.chat.delivery.publish_read(name, disowned.read_seq, name)
+            mailer.on_recorded(name, disowned.recorded)
+            await mailer.on_address_changed(name, disowned.removed, disowned.remaining)
             services.chat.hints.publish_customer(name, self.caller.display_name)
         self.respond(None)

@@ -1,0 +1,105 @@
+"""Takes a chat's answers away from an address that it has lost; see `Details.gets_mail_at`.
+
+They become ordinary chat answers, which `answer_mails` sends to the current address. As replies,
+they would show the former address's subject, quote and copies to a new, maybe unverified one.
+"""
+
+from typing import Any
+
+from peewee import JOIN, fn
+
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
+from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases import case_history, topics
+from zmqchat.store.cases.case_entries import lock_case
+from zmqchat.store.channels import routes
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
+from zmqchat.store.models import (
+    ConversationTable,
+    DeliveryStateTable,
+    EventTable,
+    MessageTable,
+    fetch_rows,
+)
+from zmqchat.store.outbound import answer_mails
+from zmqchat.store.outbound.event_queue import IS_CHANNEL_ANSWER
+
+
+def reroute(transactions: Transactions, customer: str) -> None:
+    """Move the replies that have not reached a former address into the chat.
+
+    Repeating this changes nothing. A reply that a node is handing over stays where it is.
+    """
+    is_chat = not get_customer_channel(customer)
+    if is_chat and routes.filter_customers(transactions.reader, [customer]):
+        with transactions.write() as now_ms:
+            lock_case(transactions.database, customer)
+            _reroute(transactions, now_ms, customer)
+
+
+def _reroute(transactions: Transactions, now_ms: int, customer: str) -> None:
+    database = transactions.database
+    routes.end_former(database, now_ms, customer)
+    for rows in batched(_list_undelivered(database, customer)):
+        moved = routes.move_former(database, now_ms, customer, [seq for seq, _, _ in rows])
+        for seq, message_id, event in rows:
+            if seq in moved and event is not None:
+                EventTable.delete().where(EventTable.id == event).execute(database)
+                transactions.events.add_chat_mail(database.cursor(), customer, message_id, now_ms)
+
+
+def _list_undelivered(database: Database, customer: str) -> list[tuple[Any, ...]]:
+    """Return the seq, the id and the channel's event of each queued or lost answer."""
+    message, event = MessageTable, EventTable
+    is_event = (event.conversation == message.conversation) & (event.about == message.id)
+    query = message.select(message.seq, message.id, event.id).join(ConversationTable)
+    query = query.join(event, JOIN.LEFT_OUTER, on=is_event & IS_CHANNEL_ANSWER)
+    is_undelivered = event.id.is_null(False) | case_history.may_be_lost()
+    query = query.where(
+        ConversationTable.customer == customer, is_undelivered, event.target.is_null()
+    )
+    return fetch_rows(database, query.order_by(message.seq))
+
+
+def undo_reading(
+    transactions: Transactions, now_ms: int, customer: str, address: str, since_ms: int
+) -> Recorded:
+    """Fail what a stranger was e-mailed since the customer's last chat message, and mark it unread.
+
+    The answers after those fail too: his link has shown them, and no e-mail follows a read answer.
+    Call this in the transaction that has removed the address, which the chat had from ``since_ms``.
+    """
+    database, message = transactions.database, MessageTable
+    lock_case(database, customer)
+    if not address or (row := topics.find_conversation(database, customer)) is None:
+        return Recorded()
+    in_conversation, is_own = message.conversation == row.id, message.author == customer
+    by_mail = fn.COALESCE(message.client_id, "").startswith(f"{EMAIL_CHANNEL}:")
+    written = message.select(fn.MAX(message.seq)).where(in_conversation, is_own, ~by_mail)
+    recipient = answer_mails.hash_recipient(transactions.erased_names.hash_name, customer, address)
+    first_seq = answer_mails.find_first_mailed(
+        database, customer, recipient, since_ms, after_seq=written.scalar(database) or 0
+    )
+    if first_seq is None:
+        return Recorded()
+    unread = ConversationTable.update(customer_read_seq=min(row.customer_read_seq, first_seq - 1))
+    unread.where(ConversationTable.id == row.id).execute(database)
+
+    query = message.select(message.seq, DeliveryStateTable.attempts)
+    query = query.join(DeliveryStateTable, JOIN.LEFT_OUTER).where(
+        in_conversation, message.seq >= first_seq, ~is_own, ~message.is_withdrawn
+    )
+    attempts = dict(fetch_rows(database, query))
+    _reroute(transactions, now_ms, customer)
+    for seqs in batched(attempts):  # also the replies that have arrived
+        routes.move_former(database, now_ms, customer, seqs)
+    failure = (DeliveryState.FAILED, FailureReason.WRONG_RECIPIENT)
+    results = [
+        DeliveryResult(seq, *failure, attempt=attempt, recipient_hash=recipient)
+        for seq, attempt in attempts.items()
+    ]
+    return delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)
