@@ -170,12 +170,14 @@ def _export_user(
 
     address = "" if email is None else ownership.parse_address(email)
     with _open_repaired(config) as transactions:
-        names = _choose_conversations(transactions, name, address, linked=linked)
+        names, addresses = _choose_data(transactions, name, address, linked=linked)
         with contextlib.redirect_stdout(sys.stderr):  # stdout may be the export
             if linked and names[1:] and not confirm_action(f"Export {_describe(names)}?", yes=yes):
                 return ERROR
         fetch = make_command_fetch(config)
-        records = person_export.export(transactions, DATA, names, address, fetch=fetch)
+        records = person_export.export(
+            transactions, DATA, names, address, addresses=addresses, fetch=fetch
+        )
         with _open_output(output) as target:
             _write_lines(records, target)
     return SUCCESS
@@ -192,10 +194,10 @@ def _open_repaired(config: Config) -> Iterator[Transactions]:
         yield transactions
 
 
-def _choose_conversations(
+def _choose_data(
     transactions: Transactions, name: str | None, address: str, *, linked: bool
-) -> list[str]:
-    """Return the names that the command includes; list them, and those left out, on stderr."""
+) -> tuple[list[str], list[str]]:
+    """Return the included names and addresses; list them, and the names left out, on stderr."""
     from zmqchat.features.persons import graph, links, overview
     from zmqchat.features.privacy import ownership
     from zmqchat.protocol.names import one_line
@@ -226,8 +228,10 @@ def _choose_conversations(
         if not graph.find_proven(database, one).isdisjoint((*names, *found.proven)):
             proof = "the same site user"
         echo(f"included: {one}: {proof}", err=True)
+    if further := [one for one in found.addresses if one != address]:
+        echo(one_line(f"own addresses: {', '.join(further)}"), err=True)
     _report_unproven(transactions, found.unproven, found.tagged)
-    return names + found.proven
+    return names + found.proven, found.addresses
 
 
 def _describe(names: list[str]) -> str:
@@ -283,10 +287,10 @@ def erase(
     if verify and linked:
         raise click.UsageError("--verify checks one user; omit --linked")
     with _open_repaired(config) as transactions:
-        names = [name] if name else []
+        names, addresses = [name] if name else [], list[str]()
         address = "" if email is None else ownership.parse_address(email)
         if not verify:
-            names = _choose_conversations(transactions, name, address, linked=linked)
+            names, addresses = _choose_data(transactions, name, address, linked=linked)
         if address and name and not any(privacy.count_remaining(transactions, name).values()):
             names.remove(name)
         if name and name not in names:
@@ -298,7 +302,7 @@ def erase(
         if not verify:
             if not confirm_action(f"Permanently erase {_describe(names or [address])}?", yes=yes):
                 return ERROR
-            _erase_all(transactions, config, names, address)
+            _erase_all(transactions, config, names, address, addresses)
         exit_code = max((_report_remaining(transactions, one) for one in persons), default=SUCCESS)
         if address and ownership.find(transactions.database, [], address).proven:
             echo(f"{address} has a new conversation; run the command again")
@@ -307,7 +311,9 @@ def erase(
     return exit_code
 
 
-def _erase_all(transactions: Transactions, config: Config, names: list[str], address: str) -> None:
+def _erase_all(
+    transactions: Transactions, config: Config, names: list[str], address: str, addresses: list[str]
+) -> None:
     from zmqchat.features.installed import DATA
     from zmqchat.features.persons import graph
     from zmqchat.features.privacy import privacy
@@ -315,7 +321,14 @@ def _erase_all(transactions: Transactions, config: Config, names: list[str], add
     desk = config.support.account
     with_history = {name for name in names if graph.find_proven(transactions.database, name)}
     for name in reversed(names):  # after an interruption, the rest is still found
-        rows = privacy.erase(transactions, DATA, name, desk=desk, may_be_empty=name in with_history)
+        rows = privacy.erase(
+            transactions,
+            DATA,
+            name,
+            desk=desk,
+            addresses=addresses,
+            may_be_empty=name in with_history,
+        )
         echo(f"erased {name}: {format_counts(rows)}")
     if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
         echo(f"erased {address}: {format_counts(rows)}")

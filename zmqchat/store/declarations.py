@@ -31,13 +31,15 @@ class PersonalData(NamedTuple):
     """
 
     name: str  # in the singular; the ``kind`` of the exported records
-    export: Callable[[Database, str], Iterable[Record]]  # receives the person's name
+    export: Callable[[Database, str], Iterable[Record]] = lambda *_: ()  # gets the person's name
     erase: Callable[[Database, Person], int] = lambda *_: 0  # returns the number of rows
     rows: Callable[[Database, Person], Iterable[RowChange]] = lambda *_: ()
     # Runs before any ``rows``, in separate transactions; returns the number of erased rows.
     prepare: Callable[[Transactions, Person], int] = lambda *_: 0
     after: str | None = None
-    per_contact: bool = False  # found by e-mail address, so it is not repeated for each thread
+    # For data that is found by e-mail address. It gets the name, and one of the person's own
+    # addresses. Such a kind erases by `Person.addresses`, and is not repeated for each thread.
+    export_address: Callable[[Database, str, str], Iterable[Record]] | None = None
 
 
 class ExpiredRows(NamedTuple):

@@ -156,6 +156,8 @@ class Person(NamedTuple):
     identifiers: Identifiers
     since_ms: int = 0  # older rows have been searched already
     address: str = ""  # set if only this e-mail address is erased; no row has ``name`` then
+    addresses: tuple[str, ...] = ()  # only the data of these e-mail addresses is erased
+    shared_addresses: tuple[str, ...] = ()  # verified too, but they may be another person's
 
 
 def in_own_conversation(database: Database, person: Person, model: Any) -> Any:

@@ -52,7 +52,10 @@ async def test_a_note_is_in_its_customers_export_and_not_in_its_authors(db, name
             await shop.store.write(queries.set_fields, one, ANNA, {"Plan": "platinum"})
         await shop.verify_by_site("v-paula")
     with open_database(db.url) as transactions:
-        lines = list(person_export.export(transactions, DATA, [name], "", fetch=refuse_moved))
+        own = ownership.find(transactions.database, [name]).addresses
+        lines = list(
+            person_export.export(transactions, DATA, [name], "", addresses=own, fetch=refuse_moved)
+        )
     assert str(lines).count("fraud") == str(lines).count("platinum") == (0 if name == "anna" else 2)
     left_out = [one["records"] for one in lines if one["kind"] == "left out"]
     assert left_out == ([2] if name == "anna" else [])

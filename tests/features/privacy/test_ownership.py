@@ -8,14 +8,17 @@ import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
+from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop, verified
+from tests.features.persons.customers import Customers
 from tests.support.accounts import error_of
 from tests.support.client import eventually
-from zmqchat.cli.privacy import erase
-from zmqchat.features.backup import revocations
+from zmqchat.cli.privacy import erase, export
+from zmqchat.features.backup import backup, revocations
+from zmqchat.features.email.intake.sender_rules import SenderAction
 from zmqchat.features.importing.loading import keys
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import customer_requests, privacy
+from zmqchat.features.privacy import customer_requests, ownership, privacy
+from zmqchat.features.search.service import Search
 from zmqchat.store.db.erased_names import erased_since
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models import fetch_rows, table_name, tables
@@ -60,11 +63,11 @@ async def test_request(tmp_path, db, start):
             assert await list_names(shop) == {typist, stranger}
 
 
-async def run_command(shop, folder, *args):
+async def run_command(shop, folder, *args, command=erase, whom=("--email", ANN)):
     config = {"nodes": [{"name": "n1", "http": "127.0.0.1:0"}], "database": shop.here.database}
     (folder / "nodes.yaml").write_text(yaml.safe_dump(config))
-    args = ["--config", str(folder / "nodes.yaml"), "--email", ANN, *args]
-    return await asyncio.to_thread(CliRunner().invoke, erase, args, standalone_mode=False)
+    args = ["--config", str(folder / "nodes.yaml"), *whom, *args]
+    return await asyncio.to_thread(CliRunner().invoke, command, args, standalone_mode=False)
 
 
 async def test_command(tmp_path):
@@ -107,7 +110,11 @@ async def leave_traces(shop):
         with transactions.write() as now_ms:
             for row in (
                 SenderRuleTable.insert(
-                    mailbox=SUPPORT.id, sender=ANN, action="allow", is_spam=False, at=now_ms
+                    mailbox=SUPPORT.id,
+                    sender=ANN,
+                    action=SenderAction.LET_IN,
+                    is_spam=False,
+                    at=now_ms,
                 ),
                 CustomerRecordTable.insert(customer="", address=ANN, changed_at=now_ms),
             ):
@@ -158,6 +165,113 @@ async def test_an_address_needs_no_conversation(tmp_path, db, way):
         assert [one["clientId"] for one in await shop.call("/api/messages/scheduled")] == ["tom"]
         assert await list_names(shop) == {await shop.customer(TOM)}
         assert len(db.run("SELECT id FROM audit WHERE action = 'erase'")) == 1
+
+
+async def add_owner(shop, name):
+    people = Customers(shop.store, Search(shop.store))
+    await people.verify_by_site(await people.visitor(name, ""), ANN)
+    return people
+
+
+async def raise_doubt(shop, people, doubt):
+    if doubt == "shared":
+        await add_owner(shop, "shop:43")
+    elif doubt == "unlinked":
+        await shop.receive(From=ANN)
+        await people.decide("shop:42", "link", await shop.customer())
+        await people.decide("shop:42", "unlink", await shop.customer())
+
+
+def read_traces(database):
+    """Return the rows with Ann's address, except details, searches and others' originals."""
+    skipped = ("customer_details", "details_word", "read_log", "search_text", "mail_chunk")
+    found = (one for one in tables() if table_name(one) not in skipped)
+    rows = (
+        f"{table_name(one)} {row}" for one in found for row in fetch_rows(database, one.select())
+    )
+    return {row for row in rows if ANN in row}
+
+
+@pytest.mark.parametrize("way", ["request", "command"])
+@pytest.mark.parametrize("doubt", ["none", "shared", "unlinked"])
+async def test_only_an_own_address_is_exported_and_erased(tmp_path, doubt, way):
+    async with open_shop(tmp_path) as shop:
+        await leave_traces(shop)
+        await raise_doubt(shop, await add_owner(shop, "shop:42"), doubt)
+        before, whom = await shop.store.read(read_traces), ("--user", "shop:42")
+        if way == "request":
+            path = "/api/customers/shop:42"
+            exported = (await shop.ask(f"{path}/export")).body.decode()
+            body = {"confirm": "erase"}
+            await eventually(lambda: shop.call(f"{path}/erasure", body), lambda one: one["done"])
+        else:
+            exported = (await run_command(shop, tmp_path, command=export, whom=whom)).stdout
+            result = await run_command(shop, tmp_path, "--yes", whom=whom)
+            assert (f"own addresses: {ANN}" in result.stderr) is (doubt == "none")
+        is_own = doubt == "none"
+        for text in ("My new street", '"kind":"sender rule"'):
+            assert exported.count(text) == is_own
+        assert await shop.store.read(read_traces) == (set() if is_own else before)
+        assert bool(await shop.store.write(keys.find_erasure, ANN)) is is_own
+
+
+async def test_replies_in_a_former_owners_chat_keep_an_address_shared(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        people = await add_owner(shop, "shop:43")
+        await shop.reply(await shop.sent_key("shop:43"), "My stove leaks", **verified(ANN))
+        assert "My stove leaks" in await shop.texts("shop:43")
+        await people.verify_by_site("shop:43", TOM)
+        await add_owner(shop, "shop:42")
+        assert b"stove" not in (await shop.ask("/api/customers/shop:42/export")).body
+        await shop.store.write(privacy.erase, DATA, "shop:42", desk="desk")
+        assert "My stove leaks" in await shop.texts("shop:43")
+
+
+@pytest.mark.parametrize("doubt", ["shared", "unlinked"])
+async def test_a_doubt_outlasts_the_erased_account(tmp_path, doubt):
+    async with open_shop(tmp_path) as shop:
+        await raise_doubt(shop, await add_owner(shop, "shop:42"), doubt)
+        await shop.store.write(privacy.erase, DATA, "shop:42", desk="desk")
+        await add_owner(shop, "shop:43")
+        assert (await shop.store.read(ownership.find, ["shop:43"])).addresses == []
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_erased"),
+    [
+        ("", "", True),
+        ("shared", "", False),
+        ("", "shared", False),
+        ("", "unlinked", False),
+        ("shared", "no longer shared", True),
+        ("shared", "named", True),
+        ("", "no address tombstone", True),
+    ],
+)
+async def test_a_restore_erases_the_same_addresses(tmp_path, db, before, after, is_erased):
+    def restore():
+        backup.restore(db.url, DATA, tmp_path / "backup", desk="desk")
+        with open_database(db.url) as transactions:
+            assert transactions.erased_names.is_erased(transactions.database, "shop:42")
+            return read_traces(transactions.database)
+
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await leave_traces(shop)
+        people = await add_owner(shop, "shop:42")
+        await raise_doubt(shop, people, before)
+        traces = await shop.store.read(read_traces)
+        await asyncio.to_thread(backup.save, db.url, tmp_path / "backup")
+        await raise_doubt(shop, people, after)
+        if after == "no longer shared":
+            await people.verify_by_site("shop:43", TOM)
+        body = REQUEST if after == "named" else {"confirm": "erase"}
+        path = "/api/customers/shop:42/erasure"
+        await eventually(lambda: shop.call(path, body), lambda one: one["done"])
+        if after == "no address tombstone":  # as in the databases of earlier releases
+            own = shop.store.transactions.erased_names.hash_name("shop:42")
+            db.run(f"DELETE FROM erasure WHERE name_hash != '{own}'")
+    for _ in range(2):
+        assert await asyncio.to_thread(restore) == (set() if is_erased else traces)
 
 
 async def test_an_impossible_name_is_reported_and_the_address_erased(tmp_path):

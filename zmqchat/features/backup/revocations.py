@@ -1,6 +1,6 @@
 """Keeps the erasures and sign-outs of the replaced database effective after a restore."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.backup.salvage import read_checked_rows, read_rows
@@ -61,7 +61,8 @@ def reapply_erasures(
         return latest.get(to_silent(names.hash_name(name)))
 
     accounts = {name: at for name in _read_names(database) if (at := find_time(name)) is not None}
-    count, counted = _erase_accounts(transactions, data, accounts, desk)
+    addresses = _list_erased_addresses(database, list(accounts), find_time)
+    count, counted = _erase_accounts(transactions, data, accounts, addresses, desk)
     if len(accounts) < len(missing):
         for address in set(ownership.scan_addresses(database)):
             if (at_ms := find_time(to_address_name(address))) is not None:
@@ -81,12 +82,34 @@ def _index_latest(erasures: Iterable[Row]) -> dict[str, int]:
     return {to_silent(name_hash): at_ms for name_hash, at_ms in by_time}
 
 
+def _list_erased_addresses(
+    database: Database, names: list[str], find_time: Callable[[str], int | None]
+) -> set[str]:
+    """List the accounts' addresses that their erasures have included.
+
+    The tombstones decide, since an address may have been shared or unlinked after the backup. The
+    backup decides only without one, as for an address that the account no longer had.
+    """
+    own = set(ownership.find(database, names).addresses)
+    return {
+        address
+        for name in names
+        for address in list_owned(database, name)
+        if find_time(to_address_name(address)) is not None
+        or (address in own and find_time(ownership.to_shared_name(address)) is None)
+    }
+
+
 def _erase_accounts(
-    transactions: Transactions, data: FeatureData, times: Mapping[str, int], desk: str
+    transactions: Transactions,
+    data: FeatureData,
+    times: Mapping[str, int],
+    addresses: set[str],
+    desk: str,
 ) -> tuple[int, set[str]]:
     """Return the number of people and their addresses. An address's accounts are one person."""
     database, count = transactions.database, 0
-    owned = {name: list_owned(database, name) for name in times}
+    owned = {name: addresses.intersection(list_owned(database, name)) for name in times}
     counted: set[str] = set()
     included: set[str] = set()
     # Contacts come first, since their erasure includes conversations without an address.
@@ -95,7 +118,9 @@ def _erase_accounts(
             continue
         included.update(privacy.list_erased_with(database, name))
         try:
-            privacy.erase(transactions, data, name, desk=desk, at_ms=times[name])
+            privacy.erase(
+                transactions, data, name, desk=desk, addresses=addresses, at_ms=times[name]
+            )
         except Refused as refused:
             if refused.code not in (ErrorCode.NOT_FOUND, ErrorCode.ERASED):
                 raise

@@ -7,7 +7,6 @@ from peewee import fn
 
 from zmqchat.features.customer_records import queries
 from zmqchat.features.customer_records.queries import RecordKey
-from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.channels import contacts
@@ -50,14 +49,13 @@ def _export_account(database: Database, name: str) -> Iterator[Record]:
     return _export(database, name, RecordKey(name))
 
 
-def _export_addresses(database: Database, name: str) -> Iterator[Record]:
-    for address in list_owned(database, name):
-        for record in _export(database, name, RecordKey(address=address)):
-            yield {"address": address} | record
+def _export_address(database: Database, name: str, address: str) -> Iterator[Record]:
+    for record in _export(database, name, RecordKey(address=address)):
+        yield {"address": address} | record
 
 
-def _address_rows(database: Database, person: Person) -> Iterator[RowChange]:
-    for address in list_to_erase(database, person):
+def _address_rows(_: Database, person: Person) -> Iterator[RowChange]:
+    for address in person.addresses:
         yield RowChange(CustomerRecordTable, queries.has_key(RecordKey(address=address)))
 
 
@@ -98,7 +96,7 @@ DATA = FeatureData(
         PersonalData(
             "customer record", _export_account, eraser_by_name(CustomerRecordTable.customer)
         ),
-        PersonalData("contact record", _export_addresses, rows=_address_rows, per_contact=True),
+        PersonalData("contact record", rows=_address_rows, export_address=_export_address),
         PersonalData("customer note", _export_written, rows=_written_rows),
     ],
     purge_rules=[

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.importing.loading import keys
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
@@ -47,7 +48,8 @@ def _block_imports(transactions: Transactions, person: Person) -> int:
     with transactions.write() as now_ms:
         table.update(is_erased=True).where(table.name == person.name).execute(database)
         for address, channel in _list_addresses(database, person.name):
-            keys.put_erasure(transactions, address, channel, now_ms)
+            if normalize_address(address) not in person.shared_addresses:
+                keys.put_erasure(transactions, address, channel, now_ms)
         if person.address:
             keys.put_erasure(transactions, person.address, "", now_ms)
     return 0

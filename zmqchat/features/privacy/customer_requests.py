@@ -7,8 +7,9 @@ command, so it neither occupies the node's database threads nor has their query 
 import asyncio
 import contextlib
 import contextvars
+import functools
 import logging
-from collections.abc import AsyncGenerator, Collection, Generator, Iterator, Sequence
+from collections.abc import AsyncGenerator, Collection, Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
@@ -101,10 +102,13 @@ class CustomerRequests:
         # An export writes, and holds a connection between its chunks, so `SlowWorker` does not fit.
         self._one_export = asyncio.Lock()
 
-    async def export(self, names: list[str], address: str, admin: str) -> AsyncGenerator[bytes]:
+    async def export(
+        self, names: list[str], address: str, addresses: list[str], admin: str
+    ) -> AsyncGenerator[bytes]:
         """Yield the data of a customer, who is named first, as JSON Lines."""
         fetch = self._services.store.moved_chunks.make_thread_fetch()
-        loop, chunks = asyncio.get_running_loop(), self._read_chunks(names, address, admin, fetch)
+        chunks = self._read_chunks(names, address, addresses, admin, fetch)
+        loop = asyncio.get_running_loop()
         thread = ThreadPoolExecutor(1, "export")  # a connection belongs to one thread
         context = contextvars.copy_context()  # for `audit_log.acting_token`
         await self._one_export.acquire()
@@ -120,12 +124,12 @@ class CustomerRequests:
             thread.shutdown(wait=False)
 
     def _read_chunks(
-        self, names: list[str], address: str, admin: str, fetch: FetchChunk
+        self, names: list[str], address: str, addresses: list[str], admin: str, fetch: FetchChunk
     ) -> Generator[bytes]:
         data, chunk = self._services.component(FeatureData), bytearray()
         with self._open(names[0]) as transactions:
             records = person_export.export(
-                transactions, data, names, address, by=admin, fetch=fetch
+                transactions, data, names, address, addresses=addresses, by=admin, fetch=fetch
             )
             for record in records:
                 chunk += msgspec.json.encode(record) + b"\n"
@@ -152,7 +156,7 @@ class CustomerRequests:
         name, address = key
         found = await self._services.store.exports.read(ownership.find, [name], address)
         if key not in self._erasures:  # another request may have started it meanwhile
-            task = asyncio.create_task(self._erase_in_turn(key, found.proven, admin))
+            task = asyncio.create_task(self._erase_in_turn(key, found, admin))
             task.add_done_callback(_log_failure)
             self._erasures[key] = _RunningErasure(task, found)
         return self._erasures[key]
@@ -161,27 +165,28 @@ class CustomerRequests:
         if key in self._erasures and self._erasures[key].task is task:
             del self._erasures[key]
 
-    async def _erase_in_turn(self, key: tuple[str, str], proven: Sequence[str], admin: str) -> None:
+    async def _erase_in_turn(self, key: tuple[str, str], found: Ownership, admin: str) -> None:
         name, address = key
         async with self._one_erasure:
-            await asyncio.to_thread(self._erase, name, address, proven, admin)
+            await asyncio.to_thread(self._erase, name, address, found, admin)
         loop = asyncio.get_running_loop()
         loop.call_later(RESULT_LIFETIME_S, self._forget, key, self._erasures[key].task)
 
-    def _erase(self, name: str, address: str, proven: Sequence[str], admin: str) -> None:
+    def _erase(self, name: str, address: str, found: Ownership, admin: str) -> None:
         data, desk = self._services.component(FeatureData), self._services.config.support.account
         with self._open(name) as transactions:
             database = transactions.database
             has_history = bool(graph.find_proven(database, name))
-            for other in reversed(proven):  # after an interruption, the rest is still proven
+            erase = functools.partial(
+                privacy.erase, transactions, data, desk=desk, addresses=found.addresses, by=admin
+            )
+            for other in reversed(found.proven):  # after an interruption, the rest is still proven
                 with contextlib.suppress(Refused):  # another request has erased it meanwhile
-                    privacy.erase(transactions, data, other, desk=desk, by=admin)
+                    erase(other)
             try:
                 is_erased = transactions.erased_names.is_erased(database, name)
                 if not is_erased or ownership.needs_erasure(database, name):
-                    privacy.erase(
-                        transactions, data, name, desk=desk, by=admin, may_be_empty=has_history
-                    )
+                    erase(name, may_be_empty=has_history)
             except Refused as refused:
                 if not address or refused.code is not ErrorCode.NOT_FOUND:
                     raise

@@ -62,7 +62,8 @@ class CustomerExportHandler(AttachmentHandler, CancellingHandler):
         requests = self.services.component(CustomerRequests)
         found = await self.while_connected(store.exports.read(ownership.find, [name], address))
         names = [name, *found.proven]
-        async with contextlib.aclosing(requests.export(names, address, self.caller.user)) as chunks:
+        export = requests.export(names, address, found.addresses, self.caller.user)
+        async with contextlib.aclosing(export) as chunks:
             first = await self.while_connected(anext(chunks))  # a refusal must precede the headers
             for member in names:
                 for one in await store.read(contacts.list_all, member):
@@ -116,7 +117,8 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         `confirm` must be `"erase"`.
 
         The erasure includes the e-mails of the customer's verified addresses, in every mailbox,
-        unless another account has verified the address too.
+        and the other data of those addresses. It includes no data of an address that another
+        account has verified too, or whose e-mails an agent has unlinked from the customer.
 
         With `email`, it includes that address's e-mails, and all chats that have verified it.
         `user` then need not exist. The address's scheduled e-mails, drafts and set-aside mail are

@@ -1,6 +1,7 @@
 """Decides which addresses and conversations are proven to be one person's.
 
-Every route of export and erasure asks `find`, so that they all cover the same data.
+Every route of export and erasure asks `find`, so that they all cover the same data. Features get
+its addresses as an argument, and never look them up.
 """
 
 import re
@@ -26,6 +27,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import PSEUDONYM_PREFIX, ErasedNames, to_silent
 from zmqchat.store.messages import conversations
 from zmqchat.store.models import (
+    ConversationTable,
     ErasureTable,
     ReadLogTable,
     ScheduledMessageTable,
@@ -89,11 +91,12 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
         candidates.update(mails, (one for one in chats if is_customer(database, one)))
         owners = [one for one in chats if current in _list_owned(database, one)]
         if current != address:
-            is_unlinked = _is_unlinked(database, mails, owners)
+            former = _list_former_owners(database, current) - included.union(owners)
+            has_doubt = bool(former) or _is_unlinked(database, mails, owners)
             if included.isdisjoint(mails):
-                if is_unlinked or not included.issuperset(owners) or _was_shared(database, current):
+                if has_doubt or not included.issuperset(owners) or _was_shared(database, current):
                     continue
-            elif is_unlinked or len(owners) != 1 or not _proves_account(database, current):
+            elif has_doubt or len(owners) != 1 or not _proves_account(database, current):
                 owners = []
         found.addresses.append(current)
         for name in (*mails, *owners):
@@ -115,13 +118,23 @@ def _is_unlinked(database: Database, mails: list[str], owners: list[str]) -> boo
     return any(graph.to_member(database, name) in separate for name in mails)
 
 
+def _list_former_owners(database: Database, address: str) -> set[str]:
+    """List the chats whose own address has replied into them, which only a verified one can."""
+    mail, sent, case = IncomingMailTable, SentMailTable, ConversationTable
+    answers = sent.select(sent.id).join(case, on=sent.conversation == case.id)
+    answers = answers.where(case.customer == mail.customer, sent.recipient == address)
+    query = mail.select(mail.customer).where(mail.address == address, mail.seq.is_null(False))
+    rows = fetch_rows(database, query.where(fn.EXISTS(answers)).distinct())
+    return {name for (name,) in rows if not _is_mail(name)}
+
+
 def _was_shared(database: Database, address: str) -> bool:
     return _has_tombstone(database, to_shared_name(address))
 
 
 def _proves_account(database: Database, address: str) -> bool:
     """Whether the sender is verified, and no erased account may have shared the address."""
-    if _has_tombstone(database, to_address_name(address)):
+    if _has_tombstone(database, to_address_name(address)) or _was_shared(database, address):
         return False
     names = contacts.list_samples(database, address)
     senders = (addresses.find_by_customer(database, name) for name in names)
@@ -135,7 +148,7 @@ def _has_tombstone(database: Database, name: str) -> bool:
 
 
 def to_shared_name(address: str) -> str:
-    """Return the name in the tombstone that says an erased account has shared an address.
+    """Return the name in the tombstone that says an address was not only an erased account's.
 
     The address's own tombstone does not say so: an interrupted erasure also leaves one.
     """

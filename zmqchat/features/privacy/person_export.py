@@ -1,18 +1,17 @@
 """Exports all conversations of a person, and what their address owns without a conversation."""
 
 import itertools
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.intake.lookup import list_owned, to_address_name
 from zmqchat.features.privacy import privacy
-from zmqchat.features.privacy.core_data import PERSONAL_DATA
 from zmqchat.features.privacy.message_data import FILE_PART, complete_file_part
 from zmqchat.store.channels import foreign_mail
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
-from zmqchat.store.declarations import FeatureData, Record, in_order
+from zmqchat.store.declarations import FeatureData, Record
 from zmqchat.store.messages.files import FetchChunk
 
 
@@ -22,19 +21,26 @@ def export(
     names: list[str],
     address: str,
     *,
+    addresses: Collection[str],
     fetch: FetchChunk,
     by: str = OPERATOR,
 ) -> Iterator[Record]:
-    """Raise `Refused` if nothing is stored. With an address, the names need not exist."""
-    parts = []
+    """Raise `Refused` if nothing is stored. With an address, the names need not exist.
+
+    ``addresses`` are those of `ownership.find`. Each is exported once, with its first name.
+    """
+    database, parts, remaining = transactions.database, [], frozenset(addresses)
     for name in names:
         try:
-            parts.append(privacy.export(transactions, data, name, by=by, fetch=fetch))
+            parts.append(
+                privacy.export(transactions, data, name, addresses=remaining, by=by, fetch=fetch)
+            )
         except Refused as refused:
             if not address or refused.code not in (ErrorCode.NOT_FOUND, ErrorCode.ERASED):
                 raise
-    if address and not any(address in list_owned(transactions.database, one) for one in names):
-        records = _iter_address(transactions, data, address)
+        remaining = remaining.difference(list_owned(database, name))
+    if address in remaining:
+        records = privacy.iter_records(database, data, to_address_name(address), [address])
         if (first := next(records, None)) is not None:
             pseudonym = transactions.erased_names.pseudonym(to_address_name(address))
             audit_log.record(transactions, AuditEntry("export", by, subject=pseudonym))
@@ -55,9 +61,3 @@ def _without_third_parties(records: Iterable[Record]) -> Iterator[Record]:
             count += 1
     if count:
         yield {"kind": "left out", "records": count, "reason": "other people's data"}
-
-
-def _iter_address(transactions: Transactions, data: FeatureData, address: str) -> Iterator[Record]:
-    for kind in reversed(in_order(PERSONAL_DATA, data.personal_data).values()):
-        for record in kind.export(transactions.database, to_address_name(address)):
-            yield {"kind": kind.name, **record}

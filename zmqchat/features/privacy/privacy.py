@@ -13,7 +13,7 @@ import functools
 import itertools
 import operator
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from peewee import fn
 
@@ -57,14 +57,19 @@ def export(
     data: FeatureData,
     name: str,
     *,
+    addresses: Collection[str] | None = None,
     by: str = OPERATOR,
     fetch: files.FetchChunk = files.refuse_moved,
 ) -> Iterator[Record]:
     """Yield all data about a person, and record the export in the audit log.
 
-    Raises `Refused` if no data is stored about the person.
+    Raises `Refused` if no data is stored about the person. For ``addresses``, see `erase`.
     """
-    records = _iter_records(transactions, data, name)
+    database = transactions.database
+    if addresses is None:
+        addresses = ownership.find(database, [name]).addresses
+    own = [one for one in list_owned(database, name) if one in addresses]
+    records = iter_records(database, data, name, own)
     first = next(records, None)
     if first is None:
         raise _not_found_error(transactions, name)
@@ -73,18 +78,28 @@ def export(
     return (complete_file_part(one, fetch) for one in itertools.chain([first], records))
 
 
-def _iter_records(transactions: Transactions, data: FeatureData, name: str) -> Iterator[Record]:
-    database, kinds = transactions.database, in_order(PERSONAL_DATA, data.personal_data).values()
+def iter_records(
+    database: Database, data: FeatureData, name: str, addresses: Sequence[str]
+) -> Iterator[Record]:
+    kinds = in_order(PERSONAL_DATA, data.personal_data).values()
     for one in contacts.list_all(database, name):
         for kind in reversed(kinds):
-            if one == name or not kind.per_contact:
-                yield from ({"kind": kind.name, **record} for record in kind.export(database, one))
+            parts = [kind.export(database, one)]
+            if kind.export_address and one == name:
+                parts += (kind.export_address(database, name, address) for address in addresses)
+            yield from ({"kind": kind.name, **record} for record in itertools.chain(*parts))
 
 
-def identify(transactions: Transactions, name: str) -> Person:
+def identify(transactions: Transactions, name: str, addresses: Collection[str] = ()) -> Person:
     """Read what identifies a person, which is no longer possible after their erasure."""
-    pseudonym = transactions.erased_names.pseudonym(name)
-    return Person(name, pseudonym, Identifiers(transactions.database, name))
+    verified = list_owned(transactions.database, name)
+    return Person(
+        name,
+        transactions.erased_names.pseudonym(name),
+        Identifiers(transactions.database, name),
+        addresses=tuple(one for one in verified if one in addresses),
+        shared_addresses=tuple(one for one in verified if one not in addresses),
+    )
 
 
 def erase(
@@ -93,6 +108,7 @@ def erase(
     name: str,
     *,
     desk: str,
+    addresses: Collection[str] | None = None,
     by: str = OPERATOR,
     at_ms: int = 0,
     may_be_empty: bool = False,
@@ -103,23 +119,29 @@ def erase(
     of the shared account that agents send messages as. ``at_ms`` is the original time of an erasure
     that a restore repeats. ``may_be_empty`` is for a user whose only data may have been the link
     to a history that has just been erased.
+
+    ``addresses`` are those that `ownership.find` has returned for the whole request; by default, it
+    is asked about this name alone. The data of the name's other addresses stays.
     """
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")
-    database, person = transactions.database, identify(transactions, name)
+    database = transactions.database
+    if addresses is None:
+        addresses = ownership.find(database, [name]).addresses
+    person = identify(transactions, name, addresses)
     count = count_remaining if transactions.erased_names.is_erased(database, name) else _count_names
     if not (may_be_empty or any(count(transactions, name).values())):
         raise _not_found_error(transactions, name)
     kinds = list(in_order(PERSONAL_DATA, data.personal_data).values())
     rows = Counter({kind.name: 0 for kind in kinds})
-    thread_kinds = [kind for kind in kinds if not kind.per_contact]
+    thread_kinds = [kind for kind in kinds if not kind.export_address]
     searched = set(accounts.display_names(database, [name]).values())
     while others := list_erased_with(transactions.database, name):  # more may arrive meanwhile
         display_names = accounts.display_names(database, others)
         for other in others:
             is_searched = other not in display_names or display_names[other] in searched
             searched.add(display_names.get(other, ""))
-            thread = identify(transactions, other)
+            thread = identify(transactions, other, addresses)
             rows.update(
                 _erase_one(transactions, thread_kinds, thread, by, at_ms, is_searched=is_searched)
             )
@@ -131,7 +153,8 @@ def erase(
 def identify_address(transactions: Transactions, address: str) -> Person:
     name = to_address_name(address)
     identifiers = Identifiers(transactions.database, name, address)
-    return Person(name, transactions.erased_names.pseudonym(name), identifiers, address=address)
+    pseudonym = transactions.erased_names.pseudonym(name)
+    return Person(name, pseudonym, identifiers, address=address, addresses=(address,))
 
 
 def erase_address(
@@ -177,7 +200,7 @@ def _erase_one(
         changes = kind.rows(database, recent if skips_scan else person)
         rows[kind.name] += sum(change.apply_gradually(transactions) for change in changes)
     files.delete_discarded(transactions)  # while an interrupted erasure can still be repeated
-    shared = [] if person.address else ownership.list_shared(database, person.name)
+    shared = {*person.shared_addresses, *ownership.list_shared(database, person.name)}
     with transactions.exclusive() as now_ms:
         at_ms = at_ms or now_ms
         for address in shared:
@@ -186,7 +209,7 @@ def _erase_one(
         if not person.address:
             _add_tombstone(transactions, at_ms, person.name)
             # A backup may have data of these addresses, but not yet this account.
-            for address in list_owned(database, person.name):
+            for address in person.addresses:
                 _add_address_tombstone(transactions, at_ms, address, is_silent=True)
         for kind in kinds:
             rows[kind.name] += sum(change.apply(database) for change in kind.rows(database, recent))

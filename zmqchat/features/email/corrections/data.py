@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.email.intake import set_aside
-from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.declarations import (
@@ -19,9 +18,9 @@ from zmqchat.store.models.incoming_mail import SenderRuleTable, SetAsideMarkTabl
 from zmqchat.store.person import Person, eraser_by_name
 
 
-def _export_rules(database: Database, name: str) -> Iterator[Record]:
+def _export_rules(database: Database, _name: str, address: str) -> Iterator[Record]:
     table = SenderRuleTable
-    for row in table.select().where(table.sender.in_(list_owned(database, name))).bind(database):
+    for row in table.select().where(table.sender == address).bind(database):
         yield {
             "mailbox": row.mailbox,
             "sender": row.sender,
@@ -32,7 +31,7 @@ def _export_rules(database: Database, name: str) -> Iterator[Record]:
 
 
 def _erase_rules(database: Database, person: Person) -> int:
-    is_owned = SenderRuleTable.sender.in_(list_to_erase(database, person))
+    is_owned = SenderRuleTable.sender.in_(person.addresses)
     return int(SenderRuleTable.delete().where(is_owned).execute(database))
 
 
@@ -44,7 +43,7 @@ def _export_mark(database: Database, name: str) -> Iterator[Record]:
 DATA = FeatureData(
     conversions=[merged_senders.repair_all],
     personal_data=[
-        PersonalData("sender rule", _export_rules, _erase_rules, per_contact=True),
+        PersonalData("sender rule", erase=_erase_rules, export_address=_export_rules),
         PersonalData("set-aside mark", _export_mark, eraser_by_name(SetAsideMarkTable.agent)),
     ],
     purge_rules=[

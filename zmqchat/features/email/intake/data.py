@@ -1,13 +1,12 @@
 """Export, erasure and expiry of received mails."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from msgspec.json import decode
 from peewee import fn
 
 from zmqchat.features.email.intake import traces
-from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
 from zmqchat.features.email.intake.queries import decode_envelope, in_conversation
 from zmqchat.protocol.client_events import iso_time
@@ -34,10 +33,9 @@ _KIND = "received e-mail"
 _IS_COMPLETE = IncomingMailTable.mailbox != ""
 
 
-def _is_set_aside_for(owned: list[str]) -> Any:
-    """Match by verified addresses only: a visitor may have typed another person's."""
+def _is_set_aside_for(addresses: Sequence[str]) -> Any:
     table = IncomingMailTable
-    return table.address.in_(owned) & table.seq.is_null()
+    return table.address.in_(addresses) & table.seq.is_null()
 
 
 def _export(database: Database, name: str) -> Iterator[Record]:
@@ -57,18 +55,17 @@ def is_passed_on(database: Database, row_id: int, contact: str) -> bool:
     return False
 
 
-def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
-    table, owned = IncomingMailTable, list_owned(database, name)
-    yield from _read(database, _is_set_aside_for(owned))
-    for address in owned:
-        for row_id, *_ in traces.list_mails(database, address):
-            if is_passed_on(database, row_id, address):
-                continue  # its copy has the text, and a note the remarks
-            # Its seq belongs to another conversation.
-            yield from (one | {"seq": None} for one in _read(database, table.id == row_id))
-        for row_id, is_alone in traces.list_notices(database, address).items():
-            if is_alone:
-                yield from _read(database, (table.id == row_id) & table.address.not_in(owned))
+def _export_elsewhere(database: Database, _name: str, address: str) -> Iterator[Record]:
+    table = IncomingMailTable
+    yield from _read(database, _is_set_aside_for([address]))
+    for row_id, *_ in traces.list_mails(database, address):
+        if is_passed_on(database, row_id, address):
+            continue  # its copy has the text, and a note the remarks
+        # Its seq belongs to another conversation.
+        yield from (one | {"seq": None} for one in _read(database, table.id == row_id))
+    for row_id, is_alone in traces.list_notices(database, address).items():
+        if is_alone:
+            yield from _read(database, (table.id == row_id) & (table.address != address))
 
 
 def _read(database: Database, where: Any) -> Iterator[Record]:
@@ -85,14 +82,14 @@ def _read(database: Database, where: Any) -> Iterator[Record]:
             }
 
 
-def _erase(database: Database, person: Person) -> Iterator[RowChange]:
+def _erase(_: Database, person: Person) -> Iterator[RowChange]:
     yield from list_deletions(IncomingMailTable.customer == person.name)
-    yield from list_deletions(_is_set_aside_for(list_to_erase(database, person)))
+    yield from list_deletions(_is_set_aside_for(person.addresses))
 
 
 def _erase_notices(database: Database, person: Person) -> Iterator[RowChange]:
     table = IncomingMailTable
-    for address in () if person.since_ms else list_to_erase(database, person):
+    for address in () if person.since_ms else person.addresses:
         for ids in batched(traces.list_notices(database, address)):
             yield from list_deletions(table.id.in_(ids) & table.aside_reason.is_null(False))
 
@@ -117,10 +114,9 @@ DATA = FeatureData(
     personal_data=[
         PersonalData(
             "e-mail trace",
-            _export_elsewhere,
             rows=_erase_notices,
             prepare=traces.erase,
-            per_contact=True,
+            export_address=_export_elsewhere,
         ),
         PersonalData(_KIND, _export, rows=_erase),
     ],

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.features.email.answers import sent_mails
-from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
+from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, list_deletions
 from zmqchat.features.email.intake.subjects import strip_prefixes
 from zmqchat.protocol.client_events import ERASED_TEXT
@@ -71,7 +71,7 @@ def erase(transactions: Transactions, person: Person) -> int:
     database = transactions.database
     return sum(
         _erase_address(transactions, address, person)
-        for address in list_to_erase(database, person)
+        for address in person.addresses
         if not _keeps_conversation(database, address, person.name)
     )
 

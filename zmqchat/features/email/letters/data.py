@@ -7,7 +7,6 @@ import msgspec
 
 from zmqchat.features.email.intake import traces
 from zmqchat.features.email.intake.data import is_passed_on
-from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
@@ -64,12 +63,11 @@ def _export(database: Database, name: str) -> Iterator[Record]:
             yield foreign_mail.mark(record, is_third_party=source in of_others)
 
 
-def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
-    for address in list_owned(database, name):
-        for row_id, customer, seq, _ in traces.list_mails(database, address):
-            is_third_party = is_passed_on(database, row_id, address)
-            for record in _read_copies(database, customer, seq):
-                yield foreign_mail.mark(record, is_third_party=is_third_party)
+def _export_elsewhere(database: Database, _name: str, address: str) -> Iterator[Record]:
+    for row_id, customer, seq, _ in traces.list_mails(database, address):
+        is_third_party = is_passed_on(database, row_id, address)
+        for record in _read_copies(database, customer, seq):
+            yield foreign_mail.mark(record, is_third_party=is_third_party)
 
 
 def _read_copies(database: Database, source: str, source_seq: int) -> Iterator[Record]:
@@ -128,8 +126,7 @@ def _erase(transactions: Transactions, person: Person) -> int:
 
 
 def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
-    owned = list_to_erase(transactions.database, person)
-    return sum(_erase_address(transactions, address) for address in owned)
+    return sum(_erase_address(transactions, address) for address in person.addresses)
 
 
 def _erase_address(transactions: Transactions, address: str) -> int:
@@ -159,10 +156,9 @@ DATA = FeatureData(
         PersonalData(_KIND, _export, prepare=_erase),
         PersonalData(
             "letter trace",
-            _export_elsewhere,
             prepare=_erase_elsewhere,
             after="scheduled message",  # so it is prepared before the letters themselves are erased
-            per_contact=True,
+            export_address=_export_elsewhere,
         ),
     ],
     purge_rules=[draft_data.OLD_DRAFTS],
