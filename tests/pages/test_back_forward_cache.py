@@ -2,11 +2,13 @@
 
 import pytest
 
-from tests.pages.mail.test_mailed_links import rating_link
 from tests.support.browser.history import History, launch_with_cache
 from tests.support.browser.one_domain import shop_on_one_domain
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.sites import Widget, open_page, shop_and_cluster, token_of, who
+from tests.web.world import signed
+from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store.db import nodes
 from zmqchat.store.messages import forgetting
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -85,7 +87,9 @@ def test_the_chat_stays_hidden_after_forget_on_another_device(windows, staff):
 
 def test_the_chat_stays_hidden_offline_after_forget_on_a_later_page(windows, staff):
     ann = windows.peers.customer(staff.urls[0], "Ann", SECRET)
-    page = windows.page(rating_link(staff, ann.user).partition("&")[0])
+    with staff.transactions() as transactions:
+        tokens = Tokens(nodes.cluster_secret(transactions), "test")
+    page = windows.page(f"{staff.urls[0]}/mail#open={signed(tokens, Purpose.MAIL, sub=ann.user)}")
     page.get_by_role("button", name="Continue", exact=True).click()
     customer = CustomerPage(page)
     customer.sees(SECRET)
