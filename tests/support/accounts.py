@@ -12,7 +12,8 @@ from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 from tests.support.client import V1, V1Client, ask_address
 from tests.support.processes import PATIENCE_S
 from tests.support.refusals import check_refusal
-from zmqchat.store.accounts import passwords
+from zmqchat.store.accounts import accounts, passwords
+from zmqchat.store.db.transactions import Transactions
 
 PASSWORD = "correct horse battery"
 # A hash contains its cost parameters, so these passwords are also cheap to verify.
@@ -79,6 +80,12 @@ async def sign_in(url: str, name: str, password: str = PASSWORD) -> Person:
     response = await ask(f"{url}/api/sign-in", body=body)
     me = data_of(response)
     return Person(me["user"], {"Cookie": cookie_of(response)}, me["xsrf"])
+
+
+def set_confirmed_email(transactions: Transactions, name: str, email: str) -> None:
+    """Give a team member an address that gets alerts and password links."""
+    with transactions.serialized() as now_ms:
+        accounts.change(transactions.database, now_ms, name, email=email, confirmed_email=email)
 
 
 def cookie_of(response: HTTPResponse) -> str:

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import math
 import random
 import signal
@@ -50,8 +51,10 @@ class Demo(NamedTuple):
 @contextlib.asynccontextmanager
 async def running_demo(folder: Path, report: Callable[[str], None]) -> AsyncIterator[Demo]:
     """Start the servers and the nodes, and fill the shop. ``report`` gets lines for the user."""
+    confirmation: asyncio.Future[str] = asyncio.get_running_loop().create_future()
+    on_mail = functools.partial(serve_mail, confirmation=confirmation)
     with (
-        contextlib.closing(await asyncio.start_server(serve_mail, LOOPBACK, 0)) as mail,
+        contextlib.closing(await asyncio.start_server(on_mail, LOOPBACK, 0)) as mail,
         socket.create_server((LOOPBACK, 0)) as balancer,
         socket.create_server((LOOPBACK, 0)) as listener,
     ):
@@ -77,7 +80,7 @@ async def running_demo(folder: Path, report: Callable[[str], None]) -> AsyncIter
             async with serving(listener, routes), cluster.running(), failover.running():
                 await shop.prepare(folder, cluster.run_command)
                 await cluster.wait_until_ready()
-                await shop.fill()
+                await shop.fill(confirmation)
                 yield Demo(shop, failover, chat, website)
 
 

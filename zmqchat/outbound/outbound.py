@@ -15,6 +15,7 @@ from zmqchat.outbound.channels.channels import Channels
 from zmqchat.outbound.event_sender import EventSender, EventTransport
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail import mailer
+from zmqchat.outbound.mail.confirmation_links import ConfirmationLinks
 from zmqchat.outbound.mail.mailer import Mailer
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.staff_mail import INVITATION_WAIT_S, StaffMailer
@@ -78,6 +79,9 @@ class Outbound:
         self.channels = Channels(self.sender_context, self._on_recorded, self._on_settings)
         self._mail_server = self.mailer.server
         self._staff_mailer = StaffMailer(settings, self.mailer, store, now_ms)
+        self.confirmation_links = ConfirmationLinks(
+            settings, store, self._staff_mailer, tokens, now_ms
+        )
         self._added_senders: list[Sender[Any, Any]] = []
         self._http_clients = {
             internal: CheckedHttpClient(
@@ -93,6 +97,7 @@ class Outbound:
         )
         self.periodic_tasks = (
             self._update_task,
+            self.confirmation_links.task,
             PeriodicTask(
                 "log webhook deliveries",
                 self._store_delivery_logs,
@@ -182,6 +187,7 @@ class Outbound:
         if self._mail_server != self.mailer.server:
             self._mail_server = self.mailer.server
             self.retry(mailer.RECEIVER)
+            self.confirmation_links.task.run_soon()
         self.channels.update(receivers)
         for channel in self.channels.transports:
             self.retry(channel)

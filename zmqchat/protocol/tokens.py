@@ -112,6 +112,7 @@ class Purpose(enum.StrEnum):
     TYPED_ADDRESS = "typed address"  # held by the browser in which the address `jti` was entered
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # noqa: S105 - from the link in an e-mail
+    CONFIRM_ADDRESS = "confirm address"  # to confirm the team member's address hashed in `jti`
     SECOND_FACTOR = "second factor"  # to finish a sign-in with a second factor
     CONFIRM_RESET = "reset factor"  # to confirm a password reset with a second factor
     ENROLMENT = "enrolment"  # to finish a sign-in by adding a required second factor

@@ -7,6 +7,7 @@ import datetime
 import msgspec
 
 from tests.store.stores import draft, opened, send
+from tests.support.accounts import set_confirmed_email
 from tests.support.cases import action
 from zmqchat.config import Config
 from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
@@ -74,9 +75,8 @@ class AlertShop:
     async def open(self, store, config):
         self.store = store
         for name in AGENTS:
-            account = await store.write(
-                accounts.add_user, name, role=Role.AGENT, password=None, email=f"{name}@a.example"
-            )
+            account = await store.write(accounts.add_user, name, role=Role.AGENT, password=None)
+            await store.write(set_confirmed_email, name, f"{name}@a.example")
             phone = devices.DeviceUpdate(subscription=devices.PushSubscription(name, "key", "auth"))
             await store.write(devices.record_use, name, name, account.password_version, phone)
         secrets = {

@@ -9,6 +9,7 @@ from tornado.httpclient import AsyncHTTPClient
 from tests.features.alerts.sending import send_alert
 from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
 from tests.store.stores import draft, store_draft
+from tests.support.accounts import set_confirmed_email
 from tests.support.client import until
 from tests.web.one_node import one_node
 from tests.web.world import signed, world
@@ -23,7 +24,6 @@ from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.outbound.mail.mailer import Mailer
 from zmqchat.outbound.results import NotSent, UndeliverableError
 from zmqchat.protocol.tokens import Purpose
-from zmqchat.store.accounts import profiles
 from zmqchat.store.notifications import alert_preferences
 from zmqchat.store.notifications.notifications import NotificationKind
 
@@ -145,7 +145,7 @@ async def test_an_agent_gets_an_alert_and_unsubscribes(tmp_path, server, mail):
     alerts = Alerts(assignee=AssigneeStep(email=True))
     async with world(tmp_path, {"mail": mail, "alerts": alerts}) as here:
         store = here.node.services.store
-        await store.write(profiles.update, "anna", by="anna", email="anna@shop.example")
+        await store.write(set_confirmed_email, "anna", "anna@shop.example")
         await store_draft(store, draft("carl", "In stock?"))
         await until("an alert arrives", lambda: server.mails, lambda: server.greetings)
         received = server.mails[0]

@@ -60,6 +60,8 @@ OMITTED = {
         "link_expires_at",
         "away_at",
         "changed_at",
+        "confirmed_email",  # an imported agent is invited again
+        "confirmation_sent_to",
         "sso_issuer",
         "sso_subject",
         "link_access_ended_at",  # an import takes it from `linksRevokedAt`

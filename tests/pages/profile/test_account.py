@@ -31,6 +31,7 @@ def test_admin_edits_the_profile_and_resets_the_password(
     edit_name_and_picture(page)
     expect(page.locator("main")).not_to_contain_text(DESK)
     edit_password_and_address(page)
+    confirm_address(page, mail_server, url)
     page.goto(f"{url}/sign-in")
     reset_password(page, mail_server)
 
@@ -68,6 +69,31 @@ def edit_password_and_address(page):
     page.get_by_label("E-mail address").fill("greta@shop.example")
     submit(page, "Confirm with your password", "second password")
     expect(page.get_by_label("Confirm with your password")).to_be_empty()
+
+
+def confirm_address(page, server, url):
+    def find_links():
+        return [links_in(mail)[0] for mail in server.mails if mail["To"] == "greta@shop.example"]
+
+    warning = page.get_by_text("greta@shop.example is not confirmed").first
+    expect(warning).to_be_visible()
+    is_accessible(page)
+    wait_until(find_links, "the link", state=lambda: server.greetings)
+    (link,) = find_links()
+    for path in ("/team", "/desk"):
+        page.goto(url + path)
+        expect(warning).to_be_visible()
+    page.goto("about:blank")
+    page.context.clear_cookies()
+    page.goto(link)
+    page.wait_for_url("**/sign-in?next=*")
+    page.locator("#name").fill("greta@shop.example")
+    page.locator("#password").fill("second password")
+    page.keyboard.press("Enter")
+    page.get_by_role("button", name="This is my address").click()
+    expect(page.get_by_text("greta@shop.example is confirmed")).to_be_visible()
+    expect(warning).to_be_hidden()
+    server.mails.clear()
 
 
 def reset_password(page, server):

@@ -1,5 +1,7 @@
 """Pictures and profiles in the store: clean-up, export, erasure and reset limits."""
 
+import importlib
+
 import pytest
 
 from zmqchat.features.installed import DATA
@@ -49,16 +51,30 @@ def test_pictures_are_cleaned_up_exported_and_erased(db, transactions):
     assert WebhookDeliveryTable.select().bind(database).get().response == ""
 
 
+def test_the_migration_confirms_only_the_addresses_that_it_finds(transactions):
+    migration = importlib.import_module("zmqchat.store.migrations.0080_confirmed_addresses")
+    database = transactions.database
+    for column in ("confirmed_email", "confirmation_sent_to"):
+        database.execute_sql(f"ALTER TABLE user DROP COLUMN {column}")
+    migration.up(None, database)
+    accounts.add_user(transactions, "ben", role=Role.AGENT, password=None, email="b@shop.example")
+    migration.up(None, database)
+    assert [accounts.get(database, name).confirmed_email for name in ("anna", "ben")] == [EMAIL, ""]
+
+
 def test_resets_are_limited_and_only_for_active_accounts(db, transactions):
     entry = AuditEntry("password_reset_requested", "?", "anna")
-    granted = [profiles.record_reset_request(transactions, entry) for _ in range(4)]
+    granted = [profiles.record_link_request(transactions, entry) for _ in range(4)]
     assert granted == [True, True, True, False]
     db.run("UPDATE audit SET at = at - 3600000")
-    assert profiles.record_reset_request(transactions, entry)
+    assert profiles.record_link_request(transactions, entry)
 
     accounts.add_user(transactions, "invited", role=Role.AGENT, password=None)
     db.run(f"UPDATE user SET email = '{EMAIL}'")  # stored data may have shared addresses
     database = transactions.database
+    assert profiles.find_for_reset(database, EMAIL) == []
+    assert profiles.find_by_name_or_email(database, EMAIL).name == "anna"
+    db.run("UPDATE user SET confirmed_email = email")
     assert [one.name for one in profiles.find_for_reset(database, EMAIL)] == ["anna", "invited"]
     assert profiles.find_by_name_or_email(database, EMAIL).name == "anna"
     accounts.disable_user(transactions, "anna")

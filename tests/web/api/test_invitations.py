@@ -7,13 +7,21 @@ import pytest
 
 from tests.outbound import smtp_server
 from tests.settings.admin import admin_node
-from tests.support.accounts import ask, data_of, error_of
+from tests.support.accounts import ask, data_of, error_of, set_confirmed_email
 from tests.support.client import until
 from zmqchat.config import Mail
 from zmqchat.outbound.mail import smtp
 from zmqchat.protocol.scopes import Scope
-from zmqchat.store.accounts import accounts, api_tokens, profiles, sso_sessions, teams
+from zmqchat.store.accounts import (
+    accounts,
+    api_tokens,
+    confirmations,
+    profiles,
+    sso_sessions,
+    teams,
+)
 from zmqchat.store.jobs import restore_hold
+from zmqchat.web.api.staff import INVITATION_PATH
 
 BEN = {"user": "ben", "displayName": "Ben", "email": "ben@shop.example"}
 
@@ -40,6 +48,10 @@ async def invite(admin, **fields):
     return data_of(await ask(f"{admin.url}/api/team/accounts", admin.person, BEN | fields))
 
 
+async def use(admin, link):
+    return await ask(f"{admin.url}/api/sign-in", body={"link": link})
+
+
 async def alert_address(admin):
     account = await admin.store.read(accounts.get, "ben")
     return await admin.store.read(sso_sessions.alert_address, account)
@@ -49,15 +61,11 @@ async def test_the_invitation_is_mailed_and_alerts_wait_for_it(tmp_path, monkeyp
     async with shop(tmp_path, monkeypatch) as (admin, next_token):
         invited = await invite(admin, sendEmail=True)
         assert (invited["emailedTo"], invited["emailProblem"]) == (BEN["email"], "")
-        assert await next_token("/sign-in?invited#link=") == invited["link"]
+        mailed = await next_token(INVITATION_PATH)
         assert await alert_address(admin) == ""
-        for change in (accounts.disable_user, accounts.enable_user):
-            await admin.store.write(change, "ben")
-        assert await alert_address(admin) == ""
-
-        link = await admin.store.write(accounts.create_link, "ben")
-        data_of(await ask(f"{admin.url}/api/sign-in", body={"link": link}))
+        data_of(await use(admin, mailed))
         assert await alert_address(admin) == BEN["email"]
+        assert [(await use(admin, one)).code for one in (mailed, invited["link"])] == [401, 401]
         await admin.store.write(accounts.create_link, "ben")
         assert await alert_address(admin) == BEN["email"]
 
@@ -66,6 +74,38 @@ async def test_the_invitation_is_mailed_and_alerts_wait_for_it(tmp_path, monkeyp
         await admin.store.write(restore_hold.begin)
         held = await invite(admin, user="on hold", email="h@shop.example", sendEmail=True)
         assert not held["emailedTo"]
+
+
+async def test_only_the_mailed_invitation_confirms_the_address(tmp_path, monkeypatch):
+    async with shop(tmp_path, monkeypatch) as (admin, next_token):
+        invited = await invite(admin, sendEmail=True)
+        mailed = await next_token(INVITATION_PATH)
+        assert not await admin.store.read(confirmations.list_due)
+        data_of(await use(admin, invited["link"]))
+        assert (await use(admin, mailed)).code == 401
+        assert await alert_address(admin) == ""
+        assert [one.name for one in await admin.store.read(confirmations.list_due)] == ["ben"]
+
+
+async def test_a_corrected_address_ends_the_mailed_invitation(tmp_path, monkeypatch):
+    async with shop(tmp_path, monkeypatch) as (admin, next_token):
+        invited = await invite(admin, email="typo@shop.example", sendEmail=True)
+        mailed = await next_token(INVITATION_PATH)
+        await admin.call("/api/team/accounts/ben", {"email": BEN["email"]})
+        assert (await use(admin, mailed)).code == 401
+        data_of(await use(admin, invited["link"]))
+        assert await alert_address(admin) == ""
+
+
+async def test_alerts_to_a_confirmed_address_wait_for_the_first_sign_in(tmp_path):
+    async with admin_node(tmp_path) as admin:
+        await invite(admin)
+        await admin.store.write(set_confirmed_email, "ben", BEN["email"])  # as by the migration
+        for change in (accounts.disable_user, accounts.enable_user):
+            await admin.store.write(change, "ben")
+        assert await alert_address(admin) == ""
+        data_of(await use(admin, await admin.store.write(accounts.create_link, "ben")))
+        assert await alert_address(admin) == BEN["email"]
 
 
 @pytest.mark.parametrize("refusal", ["550 no such user", "451 try again later"])
@@ -80,6 +120,7 @@ async def test_a_reset_link_sets_the_first_password_and_survives_changes(tmp_pat
     async with shop(tmp_path, monkeypatch) as (admin, next_token):
         url = f"{admin.url}/api/password-reset"
         await invite(admin)
+        await admin.store.write(set_confirmed_email, "ben", BEN["email"])
         data_of(await ask(url, body={"name": BEN["email"]}))
         body = {"token": await next_token("/sign-in#reset="), "password": "long enough"}
         await admin.store.write(teams.set_member, "sales", "ben")

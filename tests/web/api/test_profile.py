@@ -17,10 +17,11 @@ from tests.support.accounts import (
     cookie_of,
     data_of,
     error_of,
+    set_confirmed_email,
     sign_in,
 )
 from tests.support.client import until
-from tests.web.admin_requests import ACCOUNTS, post
+from tests.web.admin_requests import post
 from tests.web.uploads.real_pictures import PNG, SECRET
 from tests.web.world import world
 from zmqchat.config import Mail
@@ -113,9 +114,9 @@ async def test_password_reset(tmp_path, monkeypatch):
                 return await ask(f"{url}/complete", body={"token": token, "password": password})
 
             unknown = await ask(url, body={"name": "unknown"})
-            await post(here, here["root"], f"{ACCOUNTS}/anna", {"email": "old@shop.example"})
+            await store.write(set_confirmed_email, "anna", "old@shop.example")
             for_old_address = await request_token(" Anna ")
-            await post(here, here["root"], f"{ACCOUNTS}/anna", {"email": "new@shop.example"})
+            await store.write(set_confirmed_email, "anna", "new@shop.example")
             assert error_of(await complete(for_old_address)) == FAILED
 
             before = await store.read(accounts.get, "anna")

@@ -48,6 +48,7 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
             "disabled": False,
             "presence": "gone",
             "email": "r@shop.example",
+            "emailConfirmed": False,
             "picture": None,
         }
         assert changed in data_of(await ask(here.url + ACCOUNTS, first))

@@ -26,6 +26,7 @@ pytestmark = pytest.mark.long
 FORBIDDEN, NOT_FOUND = (403, "forbidden"), (404, "not_found")
 PUBLIC = (Right.ANYBODY, Right.OPTIONAL_AUTH)
 OWN_ACCOUNT = {"/api/profile", "/api/profile/password", "/api/pictures", "/api/set-aside/seen"}
+OWN_ACCOUNT |= {"/api/profile/email/confirm", "/api/profile/email/link"}
 OWN_ACCOUNT |= {"/api/me/device", "/api/me/devices/{id}/remove"}
 OWN_ACCOUNT |= {"/api/sso/link", "/api/me/factors", "/api/me/factors/{id}/remove"}
 OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}

@@ -1,5 +1,6 @@
 """Fills a new cluster with the shop, through nodes.yaml, commands and the REST API."""
 
+import asyncio
 import base64
 import email.policy
 import secrets
@@ -22,9 +23,11 @@ from zmqchat.demo.shop.content import ADMIN, DOMAIN, FILES, MAILBOX, SITE, load
 from zmqchat.demo.shop.own_chat import own_chat_routes
 from zmqchat.demo.shop.stories import open_stories
 from zmqchat.demo.shop.website import MESSENGER_PATH, ORDERS_PATH, make_routes
+from zmqchat.errors import StartError
 
 _MESSENGER = "app"
 _TOKEN_LIFETIME_S = 240
+_CONFIRMATION_TIMEOUT_S = 60
 
 
 class Shop:
@@ -70,7 +73,8 @@ class Shop:
         write_archive(folder / "archive", datetime.now().astimezone())
         await command("import", "archive", str(folder / "archive"))
 
-    async def fill(self) -> None:
+    async def fill(self, confirmation: Awaitable[str]) -> None:
+        """``confirmation`` is the token that is e-mailed to the admin's address."""
         async with ClientSession(cookie_jar=CookieJar(unsafe=True)) as session:
             api = ShopApi(session, self._chat)
             await api.sign_in(ADMIN, self.password)
@@ -79,6 +83,7 @@ class Shop:
             await self._verify_chat_addresses(api)
             await _add_replies(api)
             await _post_mails(api)
+            await _confirm_address(api, confirmation)
             await api.post("sign-out")
         await self._post_to_messenger()
 
@@ -119,6 +124,14 @@ class Shop:
                 name, handle = message["name"], message["handle"]
                 user = BridgeUser(handle, name=name, handle=handle, email=content.address_of(name))
                 await bridge.send(user, str(number), message["text"])
+
+
+async def _confirm_address(api: ShopApi, confirmation: Awaitable[str]) -> None:
+    try:
+        token = await asyncio.wait_for(confirmation, _CONFIRMATION_TIMEOUT_S)
+    except TimeoutError:
+        raise StartError("cannot fill the demo's shop: the admin got no e-mail") from None
+    await api.post("profile/email/confirm", token=token)
 
 
 async def _add_replies(api: ShopApi) -> None:

@@ -45,6 +45,7 @@ class LaterAccount(msgspec.Struct):
     email: str | None
     is_public: bool
     picture: str | None
+    confirmed_email: str | None = None
 
 
 class LaterFactor(msgspec.Struct):
@@ -213,8 +214,10 @@ class StaffChanges:
         for account, new in self._pair(later):
             name = account.name
             if account.email not in ("", new.email):  # password resets go there
-                self._change(name, email=new.email)
+                self._change(name, email=new.email, confirmed_email=new.confirmed_email)
                 self._result.kept.append(f"changed: the e-mail address of {name!r}")
+            if account.email and account.confirmed_email != (new.confirmed_email or ""):
+                self._change(name, confirmed_email=new.confirmed_email)
             if account.is_public and not new.is_public:
                 self._change(name, is_public=False)
                 self._result.kept.append(f"hidden: the profile of {name!r}")

@@ -1,4 +1,4 @@
-"""E-mails to team members: the test e-mail, invitations and password reset links.
+"""E-mails to team members: the test e-mail, invitations, confirmation and password reset links.
 
 They bypass the event queue: they belong to no conversation, the recipient is waiting for them, and
 a sign-in link must not be stored.
@@ -46,11 +46,21 @@ class StaffMailer:
         self._now_ms = now_ms
         self._tasks = Tasks()
 
+    @property
+    def can_send(self) -> bool:
+        return self._mailer.server.is_complete
+
     async def send_test(self, to: str, language: str) -> SendResult:
-        if not self._mailer.server.is_complete:
+        if not self.can_send:
             return INCOMPLETE
         mail = self._build("test", to, "/settings/mail", language, {})
         return (await self._submit(mail, TEST_TIMEOUT_S)).reply
+
+    async def send_confirmation(self, to: str, path: str, language: str, days: int) -> MailResult:
+        """Make one attempt. The text names no account, since a stranger may get it."""
+        to = smtp_address(clean_email(to))
+        mail = self._build("confirmation", to, path, language, {"days": str(days)})
+        return await self._submit(mail, TEST_TIMEOUT_S)
 
     def send_link(
         self, kind: NoticeKind, to: str, path: str, language: str, values: dict[str, str]
@@ -60,7 +70,7 @@ class StaffMailer:
         The future gets the problem of the first attempt, or "" if it succeeded.
         """
         first_problem: asyncio.Future[str] = asyncio.get_running_loop().create_future()
-        if self._mailer.server.is_complete:
+        if self.can_send:
             self._tasks.spawn(self._send_link(kind, to, path, language, values, first_problem))
         else:
             first_problem.set_result(INCOMPLETE.summary)

@@ -46,7 +46,7 @@ _QUOTE = """\
 _LOGO = '<img src="{url}" alt="" height="32" style="margin-{end}:12px;vertical-align:middle">'
 _LINK = '<a href="{url}" style="color:inherit;text-decoration:underline">{text}</a>'
 
-NoticeKind = Literal["test", "reset", "invitation"]
+NoticeKind = Literal["test", "reset", "invitation", "confirmation"]
 
 
 class Branding(NamedTuple):

@@ -5,6 +5,8 @@
  * @property {string} user
  * @property {string} displayName
  * @property {string} email "" if there is none
+ * @property {boolean} emailConfirmed only then does the address get alerts and password links
+ * @property {boolean} canSendMail
  * @property {string | null} picture
  * @property {boolean} isPublic whether the agent agrees to be shown to customers
  * @property {boolean} showAgents whether the admin allows showing agents to customers
@@ -22,6 +24,9 @@ import { ownNode, sendFormRequest } from "./own-node.js";
 
 const PROFILE_PATH = "/api/profile";
 const RESET_PATH = "/api/password-reset";
+
+/** Holds the token of a confirmation link in the tab's storage, while the agent signs in. */
+export const CONFIRMATION_KEY = "zmqchat-confirm-address";
 
 /** @returns {Promise<Profile>} */
 export function fetchProfile() {
@@ -42,6 +47,19 @@ export function updateProfile(changes) {
  */
 export async function changePassword(currentPassword, password) {
   await post(`${PROFILE_PATH}/password`, { currentPassword, password });
+}
+
+/**
+ * @param {string} token
+ * @returns {Promise<Profile>}
+ */
+export function confirmAddress(token) {
+  return post(`${PROFILE_PATH}/email/confirm`, { token });
+}
+
+/** @returns {Promise<Profile>} */
+export function requestConfirmationLink() {
+  return post(`${PROFILE_PATH}/email/link`, {});
 }
 
 /** @returns {Promise<boolean>} */

@@ -11,6 +11,7 @@
  * @property {"agent" | "admin" | "bot"} role
  * @property {string | null} [picture] URL
  * @property {string} email "" if there is none
+ * @property {boolean} emailConfirmed
  * @property {boolean} hasPassword
  * @property {boolean} [sso] whether the account is linked to the identity provider
  * @property {boolean} hasSecondFactor

@@ -43,8 +43,9 @@ export class PreferencesCard {
 
   /** Show the e-mail rate limit, or the reason why e-mails cannot be sent. */
   async updateMailHint() {
-    const [{ email }, { hasMailServer }] = await Promise.all([fetchProfile(), request(PATH)]);
-    const note = email ? t("alerts.mail_limit") : link(t("my_alerts.no_address"), "/profile");
+    const [{ email, emailConfirmed }, { hasMailServer }] = await Promise.all([fetchProfile(), request(PATH)]);
+    const state = emailConfirmed ? t("alerts.mail_limit") : t("own_address.unconfirmed", { email });
+    const note = email ? state : link(t("my_alerts.no_address"), "/profile");
     this.#mailHint.replaceChildren(hasMailServer ? note : t("alerts.no_mail"));
   }
 

@@ -12,6 +12,7 @@ import { Refused } from "../client/rest.js";
 import { readSsoSettings } from "../net/sso.js";
 import { PreferencesCard } from "./alert-preferences.js";
 import { account, credentials, enqueue } from "../shell/forms/api.js";
+import { ConfirmAddressCard } from "./confirm-address.js";
 import { DevicesCard } from "./devices.js";
 import { FactorsCard } from "./factors.js";
 import { makeSsoLinkCard } from "./sso-link.js";
@@ -31,6 +32,11 @@ const sso = readSsoSettings();
 const isDeskAccount = account.user === metaContent("zmqchat-desk");
 const avatar = makeAvatar();
 const alerts = new PreferencesCard();
+const confirmAddress = new ConfirmAddressCard((changed) => {
+  profile = changed;
+  showProfile();
+  whenLoaded(() => alerts.updateMailHint());
+});
 /** @type {import("../net/profile.js").Profile} */
 let profile;
 let seen = { displayName: "", email: "" }; // the stored values that the fields are based on
@@ -57,6 +63,7 @@ function render() {
   const userName = signsInByEmail() ? [] : [hint(`${t("sign_in.account")}: ${account.user}`)];
   const consent = account.auditor ? [] : [makeConsentField()];
   cards.replaceChildren(
+    confirmAddress.element,
     formCard(t("profile.about"), makeNameField(), makePictureField(), ...consent, ...userName),
     ...(sso.isEnabled ? [makeSsoLinkCard()] : []),
     new DevicesCard().element,
@@ -83,6 +90,7 @@ function showProfile() {
   const { user, displayName, picture } = profile;
   updateAvatar(avatar, { account: user, displayName, picture });
   showAccount(profile);
+  confirmAddress.show(profile);
 }
 
 /** @param {import("../net/profile.js").ProfileChange} changes */
@@ -150,6 +158,7 @@ function makeEmailCard() {
     await update({ email: email.value, currentPassword: current.value });
     [email.value, current.value] = [profile.email, ""];
     await alerts.updateMailHint();
+    if (profile.email && !profile.emailConfirmed) confirmAddress.element.focus();
   };
   const submit = () => save(field, send, { sign_in_failed: wrongPasswordHandler(confirmation) });
   const fields = [field, confirmation];

@@ -4,6 +4,7 @@
  * @typedef {object} Setup
  * @property {boolean} restoreHold whether a database restore is awaiting confirmation
  * @property {boolean} isNew
+ * @property {string} unconfirmedEmail an admin's own address, until it is confirmed
  * @property {Record<string, boolean>} steps whether each setup step is complete
  */
 

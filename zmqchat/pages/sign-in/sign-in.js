@@ -15,6 +15,7 @@ import { describeError } from "../net/failures.js";
 import {
   canResetPassword,
   checkResetLink,
+  CONFIRMATION_KEY,
   requestResetLink,
   resetPassword,
 } from "../net/profile.js";
@@ -33,7 +34,7 @@ import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { currentLanguage, t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput, whileSaving } from "../ui/readiness.js";
 
-const LINK_PATTERN = /^#(link|reset)=(.+)$/;
+const LINK_PATTERN = /^#(link|reset|confirm)=(.+)$/;
 const GREETED_KEY = "zmqchat-greeted"; // set until the owner has chosen a password
 const DEFAULT_DESTINATION = "/desk";
 const SETUP_PATH = "/welcome";
@@ -112,11 +113,15 @@ function describeSsoError(error) {
   return hasCode(error, "name_in_use") ? t("sso.name_in_use") : describeError(error);
 }
 
-/** Use the token of a sign-in or reset link, and remove it from the URL and the history. */
+/** Use the token of an e-mailed or one-time link, and remove it from the URL and the history. */
 async function followLink() {
   const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
   if (!token) return;
   history.replaceState(null, "", location.pathname + location.search);
+  if (kind === "confirm") {
+    tabStorage.set(CONFIRMATION_KEY, token);
+    return redirect("/profile"); // which returns here if the agent must sign in first
+  }
   if (kind === "reset") {
     return attempt(signInForm, () => askForNewPassword(token), describeResetError);
   }

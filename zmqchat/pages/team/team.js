@@ -117,7 +117,8 @@ function makeRow({ user }) {
   const profile = Object.assign(make("a", "profile"), { href: "/profile" });
   const menu = new Menu(more, make("div", "", ...items, profile));
   const details = make("p", "details", make("bdi", "account"), make("span", "memberships"));
-  const identity = make("div", "", make("p", "", name), details, make("p", "shared-address"));
+  const notes = [make("p", "shared-address"), make("p", "unconfirmed-address")];
+  const identity = make("div", "", make("p", "", name), details, ...notes);
   const standing = make("div", "standing", make("p", "role"), make("p", "state"));
   return make("li", "colleague", makeAvatar(), identity, standing, more, menu.element);
 }
@@ -151,6 +152,10 @@ function updateRow(row, colleague) {
   const isShared = sharesAddress(colleague);
   setText(findElement("shared-address"), isShared ? t("team.shared_address") : "");
   findElement("shared-address").hidden = !isShared;
+  const { email, emailConfirmed } = colleague;
+  const isUnconfirmed = Boolean(email) && !emailConfirmed && !isDisabled && role !== "bot";
+  setText(findElement("unconfirmed-address"), isUnconfirmed ? t("own_address.unconfirmed", { email }) : "");
+  findElement("unconfirmed-address").hidden = !isUnconfirmed;
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
   const state = isInvited ? t("team.invited") : presenceTexts[presence];

@@ -38,6 +38,12 @@ activatePreferencesMenu();
 watchLanguage(reloadPage);
 if (await loadCards(errorLabel)) start(currentSite());
 
+async function finish() {
+  const { unconfirmedEmail: email } = await sendRepeatable("/api/setup/finish", {});
+  byId("address-step", HTMLElement).hidden = !email;
+  setText(byId("address-hint", HTMLElement), email ? t("own_address.unconfirmed", { email }) : "");
+}
+
 /** @param {Card} site */
 function start(site) {
   const steps = makeSteps(site);
@@ -51,7 +57,7 @@ function start(site) {
     if (!isLast) return chat.remove();
     chat.src = site.version > 0 || site.inFile ? `/chat?site=${site.item}` : "/chat";
     preview.after(chat);
-    attempt(errorLabel, () => sendRepeatable("/api/setup/finish", {}));
+    attempt(errorLabel, finish);
   };
   const advance = () => {
     history.pushState({ step: currentStep() + 1 }, "");

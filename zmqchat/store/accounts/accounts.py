@@ -5,6 +5,7 @@ are stored in the same transaction as their audit entry; the ``by`` parameter na
 None for a CLI command. Passwords are passed in as plain text; only their hashes are stored.
 """
 
+import base64
 import contextlib
 import hashlib
 import secrets
@@ -35,6 +36,7 @@ INVITATION_MINUTES = 24 * 60  # invitations are often not read right away
 # Column values that clear the one-time link and the single sign-on identity.
 NO_LINK = {"link_hash": None, "link_expires_at": None}
 NO_SSO = {"sso_issuer": None, "sso_subject": None}
+_NOT_CONFIRMED = {"confirmed_email": None, "confirmation_sent_to": None}
 
 
 def add_user(
@@ -69,7 +71,7 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
     hashed = hash_password(validate_new_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
         account = _get_human_account(transactions.database, name)
-        if account.password_version or _has_credentials(transactions.database, account):
+        if account.password_version or has_credentials(transactions.database, account):
             _revoke_access(transactions, now_ms, account)
         return change(
             transactions.database,
@@ -81,7 +83,7 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
         )
 
 
-def _has_credentials(database: Database, account: AccountRecord) -> bool:
+def has_credentials(database: Database, account: AccountRecord) -> bool:
     """Whether the account has a password, single sign-on, a device, a factor or a token."""
     if account.password_hash is not None or account.sso_issuer:
         return True
@@ -219,22 +221,26 @@ def set_role(
 def create_link(transactions: Transactions, name: str) -> str:
     """Create a token for a one-time sign-in link, valid for `LINK_MINUTES`."""
     with audited(transactions, "link_made", name) as now_ms:
-        return _store_new_link(transactions.database, now_ms, name, LINK_MINUTES)
+        return _store_link(transactions.database, now_ms, name, new_link_token(), LINK_MINUTES)
 
 
-def invite(transactions: Transactions, name: str, *, by: str) -> str:
+def invite(transactions: Transactions, name: str, *, by: str, mailed_link: str = "") -> str:
     """Create a token for a one-time link that lets the user sign in and set a password.
 
     The token is valid for `INVITATION_MINUTES`. Every other way into the account ends immediately;
     see `_revoke_access`.
+
+    ``mailed_link`` is a `new_link_token` for the e-mail to the account's address. It works instead
+    of the returned token while the account has that address, and also confirms the address.
     """
     with audited(transactions, "link_made", name, by=by) as now_ms:
         database = transactions.database
         account = _get_human_account(database, name)
-        if _has_credentials(database, account):
+        if has_credentials(database, account):
             _check_no_lockout(database, name, by)
             _revoke_access(transactions, now_ms, account, by)
-        return _store_new_link(database, now_ms, name, INVITATION_MINUTES)
+        link = _to_shown_link(mailed_link, account.email) if mailed_link else new_link_token()
+        return _store_link(database, now_ms, name, link, INVITATION_MINUTES)
 
 
 def is_invited(database: Database, account: AccountRecord) -> bool:
@@ -252,10 +258,19 @@ def is_invited(database: Database, account: AccountRecord) -> bool:
     return bool(query.exists(database))
 
 
-def _store_new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
+def new_link_token() -> str:
+    return secrets.token_urlsafe(LINK_BYTES)
+
+
+def _to_shown_link(mailed_link: str, email: str) -> str:
+    """Derive the token that the inviting admin sees. It does not reveal the e-mailed one."""
+    digest = hashlib.sha256(f"invitation {email} {mailed_link}".encode(errors="replace")).digest()
+    return base64.urlsafe_b64encode(digest[:LINK_BYTES]).decode()
+
+
+def _store_link(database: Database, now_ms: int, name: str, link: str, minutes: int) -> str:
     if _get_human_account(database, name).disabled:
         raise Refused(ErrorCode.DISABLED, repr(name))
-    link = secrets.token_urlsafe(LINK_BYTES)
     values = {"link_hash": link_hash(link), "link_expires_at": now_ms + minutes * 60_000}
     UserTable.update(values).where(UserTable.name == name).execute(database)
     return link
@@ -301,12 +316,12 @@ def list_agents(database: Database, *, disabled: bool = False) -> list[AccountRe
 
 @PreparedQuery
 def _select_staff() -> Any:
-    return UserTable.select(*ACCOUNT_ROW).where(_is_staff())
+    return UserTable.select(*ACCOUNT_ROW).where(is_staff())
 
 
 @PreparedQuery
 def _select_enabled_staff() -> Any:
-    return UserTable.select(*ACCOUNT_ROW).where(_is_staff(), UserTable.disabled_at.is_null())
+    return UserTable.select(*ACCOUNT_ROW).where(is_staff(), UserTable.disabled_at.is_null())
 
 
 def has_several_people(database: Database) -> bool:
@@ -321,9 +336,9 @@ def _select_two_people() -> Any:
     return user.select(user.id).where(is_person, user.disabled_at.is_null()).limit(2)
 
 
-def has_agent_with_email(database: Database) -> bool:
-    query = UserTable.select().where(_is_staff(), UserTable.disabled_at.is_null())
-    return bool(query.where(UserTable.email != "").exists(database))
+def has_agent_with_confirmed_email(database: Database) -> bool:
+    query = UserTable.select().where(is_staff(), UserTable.disabled_at.is_null())
+    return bool(query.where(UserTable.email == UserTable.confirmed_email).exists(database))
 
 
 def set_blocked(
@@ -415,11 +430,11 @@ def list_people(database: Database) -> list[AccountRecord]:
 
 def _list_similar_staff(database: Database, name: str) -> list[str]:
     key = name_key(name)
-    rows = fetch_rows(database, UserTable.select(UserTable.name).where(_is_staff()))
+    rows = fetch_rows(database, UserTable.select(UserTable.name).where(is_staff()))
     return [other for (other,) in rows if name_key(other) == key]
 
 
-def _is_staff() -> Any:
+def is_staff() -> Any:
     return UserTable.role.in_([role for role in Role if role.is_agent])  # IN can use the index
 
 
@@ -463,7 +478,10 @@ def _insert_if_new(now_ms: int, name: str, role: str, display_name: str) -> Any:
 
 def change(database: Database, now_ms: int, name: str, **values: Any) -> AccountRecord:
     """Update an account's columns inside a transaction, and return the updated account."""
-    changed_at = max(now_ms, get(database, name).changed_at_ms + 1)
+    account = get(database, name)
+    if (values.get("email", account.email) or "") != account.email:
+        values = _NOT_CONFIRMED | values
+    changed_at = max(now_ms, account.changed_at_ms + 1)
     UserTable.update(values | {"changed_at": changed_at}).where(UserTable.name == name).execute(
         database
     )
@@ -471,6 +489,14 @@ def change(database: Database, now_ms: int, name: str, **values: Any) -> Account
         devices.remove_invalid(database, now_ms, name)
         scoped_tokens.remove_invalid(database, name)
     return get(database, name)
+
+
+def confirm_email(transactions: Transactions, now_ms: int, account: AccountRecord) -> AccountRecord:
+    """Record, inside a transaction, that the account's owner receives mail at its address."""
+    if not account.unconfirmed_email:
+        return account
+    audit_log.add(transactions, now_ms, AuditEntry("email_confirmed", account.name, account.name))
+    return change(transactions.database, now_ms, account.name, confirmed_email=account.email)
 
 
 def save_customer(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
@@ -505,13 +531,14 @@ def ensure_desk_account(transactions: Transactions, name: str, display_name: str
 
 
 def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
-    """Redeem a one-time link and return its account.
+    """Redeem a one-time link and return its account. An e-mailed one confirms the address.
 
     Returns None if the link is already used, expired or unknown.
     """
-    hashed = link_hash(link)
     database = transactions.database
     with transactions.write() as now_ms:
+        mailed_hash = _find_mailed_link(database, link)
+        hashed = mailed_hash or link_hash(link)
         accounts = read(
             database, (UserTable.link_hash == hashed) & (UserTable.link_expires_at > now_ms)
         )
@@ -525,7 +552,17 @@ def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
             return None
         if accounts[0].role is Role.ADMIN:  # unlike a password, a link leaves no lasting trace
             first_sign_in.record(database)
-        return accounts[0]
+        return confirm_email(transactions, now_ms, accounts[0]) if mailed_hash else accounts[0]
+
+
+def _find_mailed_link(database: Database, link: str) -> str | None:
+    """Return the stored hash of the invitation whose e-mail contains this token."""
+    query = UserTable.select(UserTable.link_hash, UserTable.email)
+    rows = fetch_rows(database, query.where(is_staff(), UserTable.link_hash.is_null(False)))
+    for hashed, email in rows:
+        if email and hashed == link_hash(_to_shown_link(link, email)):
+            return str(hashed)
+    return None
 
 
 def link_hash(link: str) -> str:

@@ -85,7 +85,7 @@ def find_by_name_or_email(database: Database, text: str, desk: str = DESK) -> Ac
     """
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     # This always runs, to prevent a timing leak.
-    matches = [account for account in find_for_reset(database, text) if account.password_hash]
+    matches = [account for account in _find_with_email(database, text) if account.password_hash]
     if by_name is not None and by_name.password_hash is not None:
         return by_name
     matches = [account for account in matches if account.name == desk] or matches
@@ -94,6 +94,10 @@ def find_by_name_or_email(database: Database, text: str, desk: str = DESK) -> Ac
 
 def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     """Find the accounts with this name or e-mail address that are eligible for a reset link."""
+    return [account for account in _find_with_email(database, text) if account.confirmed_email]
+
+
+def _find_with_email(database: Database, text: str) -> list[AccountRecord]:
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     return [
         account
@@ -103,8 +107,8 @@ def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     ]
 
 
-def record_reset_request(transactions: Transactions, entry: AuditEntry) -> bool:
-    """Record a request in the audit log; return False if it exceeds the cluster-wide limit."""
+def record_link_request(transactions: Transactions, entry: AuditEntry) -> bool:
+    """Audit a request for an e-mailed link; return False if it exceeds the cluster-wide limit."""
     with transactions.serialized() as now_ms:
         recent = AuditTable.select().where(
             AuditTable.subject == entry.subject,

@@ -130,9 +130,9 @@ class _AccountSync:
         self._update_role(account)
         self._update_teams(account.name)
         name, email = account.name, self._user.email
-        is_new = email not in ("", account.email)
+        is_new = email not in ("", account.confirmed_email)
         if is_new and accounts.is_email_available(self._database, name, email):
-            self._update_account(name, email=email)
+            self._update_account(name, email=email, confirmed_email=email)
 
     def _role_from_groups(self, current: str, joined: frozenset[str] = frozenset()) -> str:
         sso = self._config.sso

@@ -87,11 +87,13 @@ def read(database: Database, user: str | None = None) -> list[SsoSession]:
 def alert_address(database: Database, account: AccountRecord) -> str:
     """Return the e-mail address for alerts, which can contain customers' names and messages.
 
-    Returns "" if an invitation is still open, or if the provider may have removed the user.
+    Returns "" if it is unconfirmed, if an invitation is still open, or if the provider may have
+    removed the user.
     """
+    address = account.confirmed_email
     if account.sso_issuer:
-        return account.email if read(database, account.name) else ""
-    return "" if account.email and accounts.is_invited(database, account) else account.email
+        return address if read(database, account.name) else ""
+    return "" if address and accounts.is_invited(database, account) else address
 
 
 def add(

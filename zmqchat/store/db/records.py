@@ -220,12 +220,18 @@ class AccountRecord(msgspec.Struct, frozen=True):
     password_version: int  # incremented to revoke all sign-ins, as by a new password
     disabled: bool
     changed_at_ms: int  # the last change of any field
-    email: str = ""  # team members only; used for password resets
+    email: str = ""  # team members only; a name for signing in, even if unconfirmed
     picture: str | None = None  # the picture's key
     auditor: bool = False  # an agent with read-only access to all conversations
     is_public: bool = False  # customers may see the agent's first name and picture
     sso_issuer: str = ""  # the identity provider that the account is linked to
     ended_access: EndedAccess = EndedAccess()
+    # ``email`` if its owner has confirmed it, or "". Password links and alerts go only here.
+    confirmed_email: str = ""
+
+    @property
+    def unconfirmed_email(self) -> str:
+        return "" if self.confirmed_email else self.email
 
     @property
     def picture_url(self) -> str | None:

@@ -189,6 +189,7 @@ ACCOUNT_ROW = (
     UserTable.link_access_ended_at,
     UserTable.link_access_kept,
     UserTable.forgotten_at,
+    UserTable.confirmed_email,
 )
 
 
@@ -212,6 +213,7 @@ def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
         bool(is_public),
         sso_issuer or "",
         EndedAccess(links_ended_at or 0, kept_link or "", forgotten_at or 0),
+        email if email and email == row[16] else "",
     )
 
 

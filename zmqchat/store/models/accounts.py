@@ -27,6 +27,9 @@ class UserTable(Table):
     changed_at = peewee.BigIntegerField(index=True)
     created_at = peewee.BigIntegerField()
     email = free_text(peewee.CharField(254, null=True))
+    # These count only while they equal ``email``, which a node can change without knowing them.
+    confirmed_email = free_text(peewee.CharField(254, null=True))
+    confirmation_sent_to = free_text(peewee.CharField(254, null=True))
     picture = no_names(peewee.CharField(32, null=True))  # the picture's key
     is_auditor = peewee.BooleanField(default=False)  # see `AUDITOR_DISABLED_AT`
     is_public = peewee.BooleanField(default=False)  # show first name and picture to customers

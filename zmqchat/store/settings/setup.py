@@ -38,6 +38,7 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     doubted_date: int | None = None
     has_retention: bool = False
     repeat_erasures_since: int | None = None
+    unconfirmed_email: str = ""  # the caller's
 
 
 def read(
@@ -71,7 +72,7 @@ def _has_alert_target(database: Database, config: Config) -> bool:
     addresses = [config.alerts.team.email, *(team.email for team in config.teams)]
     has_server = config.mail.server is not None
     return (
-        (has_server and (any(addresses) or accounts.has_agent_with_email(database)))
+        (has_server and (any(addresses) or accounts.has_agent_with_confirmed_email(database)))
         or any(group_chat.enabled for group_chat in config.group_chats)
         or DeviceTable.select().where(DeviceTable.endpoint.is_null(False)).exists(database)
     )

@@ -4,13 +4,14 @@ from typing import override
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Limited, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
 from zmqchat.protocol.server_events import PublicProfile
-from zmqchat.store.accounts import accounts, profiles
-from zmqchat.store.db.records import AccountRecord
+from zmqchat.protocol.tokens import BadToken, Purpose
+from zmqchat.store.accounts import accounts, confirmations, profiles
+from zmqchat.store.db.records import AccountRecord, AuditEntry
 from zmqchat.web.api.auth.sign_in import AuthHandler, SignedIn
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import operation
@@ -22,9 +23,11 @@ class OwnProfile(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     email: str  # "" if there is none
+    email_confirmed: bool  # only then does it get password reset links and alerts
     picture: str | None
     is_public: bool
     show_agents: bool  # `support.show_agents`, without which `is_public` has no effect
+    can_send_mail: bool  # otherwise the link that confirms `email` waits
 
 
 class ProfileChange(msgspec.Struct, rename="camel"):
@@ -37,6 +40,12 @@ class ProfileChange(msgspec.Struct, rename="camel"):
     current_password: str = ""
 
 
+class ConfirmationLink(msgspec.Struct):
+    """The token from the link that confirms an e-mail address."""
+
+    token: str
+
+
 class PasswordChange(msgspec.Struct, rename="camel"):
     """The current password and the new one."""
 
@@ -44,17 +53,35 @@ class PasswordChange(msgspec.Struct, rename="camel"):
     password: str
 
 
-class ProfileHandler(AuthHandler):
-    """The caller's own profile."""
+class OwnProfileHandler(AuthHandler):
+    """Base class of handlers that respond with the caller's profile."""
 
     auditors_may_post = True
+
+    def respond_with(self, account: AccountRecord) -> None:
+        self.respond(
+            OwnProfile(
+                account.name,
+                account.display_name,
+                account.email,
+                bool(account.confirmed_email),
+                account.picture_url,
+                account.is_public,
+                self.services.config.support.show_agents,
+                self.services.outbound.can_send_mail,
+            )
+        )
+
+
+class ProfileHandler(OwnProfileHandler):
+    """The caller's own profile."""
 
     @override
     @operation(
         "/api/profile", Right.AGENT, "Get your profile", response=OwnProfile, accounts_only=True
     )
     async def get(self) -> None:
-        self._respond_with(await self.services.store.read(accounts.get, self.caller.user))
+        self.respond_with(await self.services.store.read(accounts.get, self.caller.user))
 
     @override
     @operation(
@@ -69,8 +96,8 @@ class ProfileHandler(AuthHandler):
         """Send only the fields to change; `""` removes `email` or `picture`.
 
         `picture` is the `url` of one of your uploads. `email` requires `currentPassword`, since
-        password reset links go to that address. `isPublic` is your consent to show your first name
-        and picture to customers. Bots cannot change their profile.
+        password reset links go to that address once you have confirmed it. `isPublic` is your
+        consent to show your first name and picture to customers. Bots cannot change their profile.
         """
         body, user = self.parse_body(ProfileChange), self.caller.user
         if self.caller.role is Role.BOT and body != ProfileChange():
@@ -94,19 +121,60 @@ class ProfileHandler(AuthHandler):
             password_version=version,
         )
         self.services.chat.notify_account_changed()
-        self._respond_with(account)
+        if account.unconfirmed_email:
+            self.services.outbound.confirmation_links.task.run_soon()
+        self.respond_with(account)
 
-    def _respond_with(self, account: AccountRecord) -> None:
-        self.respond(
-            OwnProfile(
-                account.name,
-                account.display_name,
-                account.email,
-                account.picture_url,
-                account.is_public,
-                self.services.config.support.show_agents,
-            )
-        )
+
+class EmailConfirmationHandler(OwnProfileHandler):
+    """Confirms the caller's e-mail address."""
+
+    @override
+    @operation(
+        "/api/profile/email/confirm",
+        Right.AGENT,
+        "Confirm your e-mail address",
+        request=ConfirmationLink,
+        response=OwnProfile,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """`token` follows `#confirm=` in the link that was sent to your current address."""
+        text, user = self.parse_body(ConfirmationLink).token, self.caller.user
+        try:
+            token = self.sign_ins.authenticator.read_token(Purpose.CONFIRM_ADDRESS, text)
+        except BadToken:
+            raise Refused(ErrorCode.FORBIDDEN, "the link is invalid or has expired") from None
+        if token.sub != user:
+            raise Refused(ErrorCode.FORBIDDEN, "the link is for another account")
+        account = await self.services.store.write(confirmations.confirm, user, token.jti)
+        self.services.chat.notify_account_changed()
+        self.respond_with(account)
+
+
+class ConfirmationLinkHandler(OwnProfileHandler):
+    """Repeats the link that confirms the caller's e-mail address."""
+
+    @override
+    @operation(
+        "/api/profile/email/link",
+        Right.AGENT,
+        "Request another link to confirm your e-mail address",
+        response=OwnProfile,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """It is sent in the background, as soon as mail works. A confirmed address gets none."""
+        store, user = self.services.store, self.caller.user
+        account = await store.read(accounts.get, user)
+        if account.unconfirmed_email:
+            entry = AuditEntry("email_confirmation_requested", user, user)
+            if not await store.write(profiles.record_link_request, entry):
+                text = f"at most {profiles.MAX_RESETS} links per hour"
+                raise Limited(ErrorCode.RATE_LIMITED, text, profiles.RESET_MINUTES * 60)
+            await store.write(confirmations.mark_unsent, account)
+            self.services.outbound.confirmation_links.task.run_soon()
+        self.respond_with(account)
 
 
 class PublicProfileHandler(AuthHandler):

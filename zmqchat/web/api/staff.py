@@ -31,7 +31,7 @@ class Invitation(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     role: Role = Role.AGENT
-    email: str = ""  # for password resets and alerts
+    email: str = ""  # for password resets and alerts, once it is confirmed
     auditor: bool = False  # requires the agent role
     send_email: bool = False  # also e-mail the link, if a mail server is set up
     language: Annotated[str, msgspec.Meta(max_length=35)] = "en"  # of that e-mail
@@ -68,6 +68,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
     disabled: bool
     presence: str  # "here" (available), "away" or "gone" (offline)
     email: str  # "" if there is none
+    email_confirmed: bool  # only then does it get password reset links and alerts
     picture: str | None
     auditor: bool
     sso: bool  # linked to an identity provider
@@ -84,10 +85,12 @@ class StaffHandler(ApiHandler):
             raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
         return account
 
-    async def create_link(self, user: str) -> SignInLink:
+    async def create_link(self, user: str, mailed_link: str = "") -> SignInLink:
         store = self.services.store
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
-        link = await store.write(accounts.invite, user, by=self.caller.user)
+        link = await store.write(
+            accounts.invite, user, by=self.caller.user, mailed_link=mailed_link
+        )
         self.services.chat.notify_account_changed()
         await self.services.settings.propagate_change()
         return SignInLink(user, link, expires_at)
@@ -109,6 +112,7 @@ class StaffHandler(ApiHandler):
             account.disabled,
             self.services.chat.availability.get_presence(account.name),
             account.email if may_see_email else "",
+            may_see_email and bool(account.confirmed_email),
             account.picture_url,
             account.auditor,
             bool(account.sso_issuer),
@@ -147,7 +151,8 @@ class AccountsHandler(StaffHandler):
 
         Set `imported` to invite an agent whose account an import has created.
         With `sendEmail`, the response waits up to 5 s for the mail server. If sending fails,
-        `emailedTo` is empty, and `emailProblem` has the cause.
+        `emailedTo` is empty, and `emailProblem` has the cause. The e-mail contains another token
+        than `link`, and only that one confirms the address. Using either ends both.
         """
         body = self.parse_body(Invitation)
         name = parse_name(body.user, "user name")
@@ -167,12 +172,13 @@ class AccountsHandler(StaffHandler):
         )
         outbound = self.services.outbound
         is_mailed = body.send_email and account.email and await outbound.can_send_links()
-        link = await self.create_link(name)
+        mailed_link = accounts.new_link_token() if is_mailed else ""
+        link = await self.create_link(name, mailed_link)
         if is_mailed:
             link.email_problem = await outbound.send_invitation(
                 to=account.email,
                 user=name,
-                path=INVITATION_PATH + link.link,
+                path=INVITATION_PATH + mailed_link,
                 language=body.language,
                 inviter=self.caller.display_name,
                 hours=accounts.INVITATION_MINUTES // 60,
@@ -196,7 +202,7 @@ class AccountChangesHandler(StaffHandler):
         scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
-        """Send only the fields to change."""
+        """Send only the fields to change. A new `email` gets a link to confirm it."""
         body, by, store = self.parse_body(AccountChange), self.caller.user, self.services.store
         account = await self.get_team_member(user)
         name = account.name
@@ -219,6 +225,8 @@ class AccountChangesHandler(StaffHandler):
             change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)
             self.services.chat.notify_account_changed()
+        if account.unconfirmed_email:
+            self.services.outbound.confirmation_links.task.run_soon()
         await self.services.settings.propagate_change()
         self.respond((await self.describe([account]))[0])
 

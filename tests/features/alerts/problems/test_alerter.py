@@ -10,6 +10,7 @@ import pytest
 from tests.features.alerts.chat_services import chat_services
 from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
 from tests.settings.admin import admin_node
+from tests.support.accounts import set_confirmed_email
 from tests.support.client import DESK, until
 from tests.support.push_service import PushService
 from tests.tools.faults.databases import SqliteFile
@@ -66,8 +67,8 @@ def shop(tmp_path, monkeypatch):
             file["alerts"] = Alerts(internal_push=True)
             async with admin_node(tmp_path, **file) as admin:
                 for name, role in (("olga", Role.ADMIN), ("anna", Role.AGENT)):
-                    account = {"role": role, "password": None, "email": f"{name}@shop.example"}
-                    await admin.store.write(accounts.add_user, name, **account)
+                    await admin.store.write(accounts.add_user, name, role=role, password=None)
+                    await admin.store.write(set_confirmed_email, name, f"{name}@shop.example")
                 phone = push.subscribe((await admin.call("/api/push/key"))["key"])
                 await admin.call("/api/push/subscribe", {**phone.subscription, "language": "de"})
                 owner = Owner(admin=admin, smtp=smtp, phone=phone, chat=chat, file=file)

@@ -240,6 +240,8 @@ async def test_linking_and_switching_passwords_off(tmp_path, provider):
         with mock.patch("zmqchat.web.api.auth.sso.LINK_MINUTES", -1):
             assert error_of(await ben.ask("/api/sso/link", {})) == (403, "forbidden")
         assert not (await mia.me())["hasPassword"]
+        people = [await admin.store.read(accounts.get, name) for name in ("mia", "ben")]
+        assert [one.confirmed_email for one in people] == [MIA["email"], ""]
         new_password = {"password": PASSWORD, "displayName": "Mia"}
         assert error_of(await mia.ask("/api/me", new_password)) == (403, "sso_required")
 

@@ -31,7 +31,7 @@ _ONE_TIME_LINK = re.compile(r"/sign-in(?:\?invited)?[#*]link=?[\w-]{32}", re.ASC
 # looks like a soft line break, and is missing in the views.
 _LINK_START = re.compile(
     r"[/_](?:mail(?:\?[\w=&;.%-]{0,200})?[#*](?:open|rate|stop(?:-alerts)?)"
-    r"|sign-in(?:\?invited)?[#*](?:link|reset)"
+    r"|sign-in(?:\?invited)?[#*](?:link|reset|confirm)"
     r"|api[/_]mail[/_]stop(?:-alerts)?\?token)(?:=(?=[\w-]{8})|(?=eyJ))",
     re.ASCII,
 )

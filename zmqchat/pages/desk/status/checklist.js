@@ -37,11 +37,13 @@ export class Checklist {
   }
 
   /** @param {import("../../shell/setup-status.js").Setup} setup */
-  show({ steps }) {
+  show({ steps, unconfirmedEmail: email }) {
     for (const row of this.#element.querySelectorAll("li")) {
       row.classList.toggle("done", steps[row.dataset.step ?? ""] === true);
     }
-    const isComplete = Object.values(steps).every(Boolean);
+    byId("checklist-address", HTMLElement).hidden = !email;
+    setText(byId("checklist-address-hint", HTMLElement), email ? t("own_address.unconfirmed", { email }) : "");
+    const isComplete = !email && Object.values(steps).every(Boolean);
     this.#setVisible(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));
   }
 

@@ -107,7 +107,7 @@ class PasswordResetHandler(AuthHandler):
                 return
             for account in await store.read(profiles.find_for_reset, name):
                 entry = AuditEntry("password_reset_requested", UNKNOWN_ACTOR, account.name, address)
-                if await store.write(profiles.record_reset_request, entry):
+                if await store.write(profiles.record_link_request, entry):
                     self._send_link(account, body.language)
         except StoreUnavailable as error:
             log.warning("cannot send a password reset link: %s", error)
@@ -118,7 +118,7 @@ class PasswordResetHandler(AuthHandler):
             account.name, "", "", now_s, now_s + RESET_MINUTES * 60, *_state_claims(account)
         )
         self.services.outbound.send_password_reset(
-            to=account.email,
+            to=account.confirmed_email,
             user=profiles.sign_in_name(account, self.services.config.support.account),
             path=RESET_PATH + self.services.tokens.make(Purpose.PASSWORD_RESET, token),
             language=language,
@@ -196,7 +196,7 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
 
 def _state_claims(account: AccountRecord) -> tuple[int, str]:
     """Return ``pv`` (password version) and ``jti``, which ties a link to the e-mail address."""
-    return account.password_version, accounts.link_hash(account.email)[:16]
+    return account.password_version, accounts.link_hash(account.confirmed_email)[:16]
 
 
 def _is_current(token: UserToken, account: AccountRecord) -> bool:
