@@ -214,6 +214,7 @@ def test_a_users_history_stays_proven_or_erased(shop):
 def test_texts_stay_withdrawn_and_their_customer_waits_again(shop):
     shop.add("ann")
     chat(shop, draft("zoe", "my card"), draft("zoe", "teh tent"), draft("zoe", "no", agent="ann"))
+    shop.call(edits.change, "zoe", 1, "zoe", "my PIN")
     shop.run("backup saved")
     shop.call(edits.change, "zoe", 1, "zoe", None)
     shop.call(edits.change, "zoe", 2, "zoe", "the tent")
@@ -224,6 +225,7 @@ def test_texts_stay_withdrawn_and_their_customer_waits_again(shop):
     }
     texts = [text for (text,) in shop.db.run("SELECT msg FROM message ORDER BY seq")]
     assert texts == [WITHDRAWN_TEXT, "the tent", WITHDRAWN_TEXT]
+    assert set(shop.db.run("SELECT msg FROM message_edit")) == {("",), ("teh tent",), ("no",)}
     assert shop.db.run("SELECT 1 FROM conversation WHERE waiting_since IS NOT NULL")
 
 

@@ -111,13 +111,13 @@ async def converse(store: Store) -> None:
 # -- withdrawal ---------------------------------------------------------------------------------
 
 
-async def test_withdrawn_text_remains_only_as_an_earlier_text(db: TempDatabase) -> None:
+async def test_text_that_a_customer_withdraws_is_nowhere(db: TempDatabase) -> None:
     async with opened(db, receivers=[HOOK]) as store:
         await send_file(store)
         await index(store)
         assert {"search_text.tokens", "file_chunk.data"} < places(db, TEXT)
         await store.write(edits.change, CUSTOMER, 1, CUSTOMER, None)
-    assert places(db, TEXT) == {"message_edit.msg", "message_edit.file_name"}
+    assert places(db, TEXT) == set()
 
 
 # -- erasure ------------------------------------------------------------------------------------

@@ -31,7 +31,7 @@ async def change(store, text, seq=1, author="u1"):
     return await store.write(edits.change, "u1", seq, author, text)
 
 
-async def test_edit_keeps_earlier_texts_and_can_be_repeated(db):
+async def test_edit_keeps_earlier_texts_until_the_customer_withdraws(db):
     async with opened(db) as store:
         original = draft("u1", "one", client_id="c1")
         await store_draft(store, original)
@@ -40,14 +40,28 @@ async def test_edit_keeps_earlier_texts_and_can_be_repeated(db):
             assert (message.version, message.withdrawn) == (version, text is None)
             (head,) = await store.read(conversation_lists.list_heads, before=None, limit=9)
             assert head.last_message == message
-        earlier = await store.read(earlier_texts.read_by_seq, "u1", 1)
-        assert [(text.version, text.msg) for text in earlier] == [(0, "one"), (1, "two")]
+            earlier = await store.read(earlier_texts.read_by_seq, "u1", 1)
+            assert [(one.version, one.msg) for one in earlier] == ([(0, "one")] if text else [])
+        assert db.run("SELECT msg FROM message_edit") == [("",), ("",)]
         resent = await store_draft(store, original)
         assert (resent.message, resent.duplicate) == (message, True)
 
         ids = await store.read(earlier_texts.list_edited_ids, "u1", 1, 9)
         assert await store.read(earlier_texts.read_messages, ids, UNRESTRICTED) == [message]
         assert [edit.version for edit in await store.read(earlier_texts.edited_since, 0)] == [2]
+
+
+async def test_withdrawal_leaves_the_history_of_agents_and_of_other_messages(db):
+    async with opened(db) as store:
+        for one in (draft("u1", "kept"), draft("u1", "PIN"), draft("u1", "one", agent="anna")):
+            await store_draft(store, one)
+        await change(store, "edited")
+        await change(store, "two", 3, "anna")
+        await change(store, None, 3, "anna")
+        await change(store, None, 2)
+        for seq, expected in ((1, ["kept"]), (2, []), (3, ["one", "two"])):
+            earlier = await store.read(earlier_texts.read_by_seq, "u1", seq)
+            assert [one.msg for one in earlier] == expected
 
 
 async def test_refusals_name_their_cause(db, monkeypatch):
@@ -123,12 +137,12 @@ async def test_earlier_texts_are_exported_erased_and_purged(db):
     async with opened(db, clock=clock()[0]) as store:
         for user in ("u1", "u2"):
             await store_draft(store, draft(user, f"secret of {user}"))
-            await store.write(edits.change, user, 1, user, None)
+            await store.write(edits.change, user, 1, user, "edited")
     with open_database(db.url) as transactions:
         (record,) = (
             one for one in privacy.export(transactions, DATA, "u1") if one["kind"] == "message"
         )
-        assert (record["withdrawn"], record["earlierTexts"][0]["msg"]) == (True, "secret of u1")
+        assert record["earlierTexts"][0]["msg"] == "secret of u1"
         privacy.erase(transactions, DATA, "u1", desk="desk")
         assert db.run("SELECT msg FROM message_edit") == [("secret of u2",)]
         purge.purge(transactions, DATA, days=1)

@@ -33,10 +33,11 @@ async def test_file_message_is_changed_within_its_team(tmp_path):
         assert (edited["msg"], edited["file"]["id"]) == ("order.txt", file)
         assert (await sam.wait_for(Key.EDIT))[0]["data"] == edited
         assert (await request(here, "sam", f"/api/files/{ben}/{file}")).code == 200
+        (original,) = await call(here, "sam", f"{path}/versions")
+        assert (original["msg"], original["fileName"]) == ("hello", "order.txt")
         assert "file" not in await call(here, "ben", path, as_ben)
         assert (await request(here, "sam", f"/api/files/{ben}/{file}")).code == 404
-        original, _ = await call(here, "sam", f"{path}/versions")
-        assert (original["msg"], original["fileName"]) == ("hello", "order.txt")
+        assert await call(here, "sam", f"{path}/versions") == []
 
         await anna.resume(ben, 1)
         await anna.send({"key": Key.RESUME, "data": {"since": 0}})

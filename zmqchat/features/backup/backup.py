@@ -38,9 +38,10 @@ from zmqchat.file_access import describe_os_error
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.service_account import find_controlling_account, rights_for
 from zmqchat.store.db import audit_log, backup_identity, key_values
-from zmqchat.store.db.dialects import dialect_from_url
+from zmqchat.store.db.dialects import dialect_from_url, sqlite_index_merge
 from zmqchat.store.db.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.db.dialects.sqlite import SqliteDialect, copy_file
+from zmqchat.store.db.dialects.sqlite_checkpoints import bulk_mode
 from zmqchat.store.db.dialects.sqlite_rights import connect
 from zmqchat.store.db.migrate import is_half_restored, migrate
 from zmqchat.store.db.records import AuditEntry
@@ -95,6 +96,7 @@ def save(
             made_at = iso_time(transactions.now_ms())
             if isinstance(dialect, SqliteDialect):
                 copy_file(dialect.path, temp_file)
+                _finish_index_merge(temp_file)
             else:
                 if write_base is not None:
                     prepare_base(temp_file, write_base, report)
@@ -111,6 +113,14 @@ def save(
             _delete_database(temp_file)
     audit_log.record_or_warn(url, AuditEntry("backup", OPERATOR, detail=manifest.description), warn)
     return manifest
+
+
+def _finish_index_merge(file: Path) -> None:
+    """Remove the erased and withdrawn words that the nodes have not merged away yet."""
+    copy = SqliteDialect(str(file))
+    database = copy.database(for_writing=True, no_timeout=True)
+    with as_start_error(copy), bulk_mode(database):
+        sqlite_index_merge.finish(database, pause=lambda _: None)
 
 
 def _delete_database(file: Path) -> None:

@@ -2,8 +2,9 @@
 
 import peewee
 
-from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.dialects.sqlite_checkpoints import empty_log
+from zmqchat.store.db.dialects import sqlite_index_merge
+from zmqchat.store.db.dialects.base import Database, error_text
+from zmqchat.store.db.dialects.sqlite_checkpoints import bulk_mode, empty_log
 
 _LOGS = {  # by the variable that enables each
     "log_bin": "the binary log, until it expires or is purged",
@@ -22,11 +23,22 @@ def list_enabled(database: Database) -> list[str]:
 
 
 def empty_sqlite_log(database: Database) -> str:
-    """Remove the copies that SQLite keeps; return a warning if some remain."""
-    is_sqlite = isinstance(database, peewee.SqliteDatabase)
-    if not (is_sqlite and (cause := empty_log(database))):
+    """Remove the copies that SQLite keeps in its index and log; return a warning if some stay."""
+    if not isinstance(database, peewee.SqliteDatabase):
+        return ""
+    if not (cause := _merge_index(database) or empty_log(database)):
         return ""
     return (
         f"SQLite's files may keep erased text until later writes replace it ({cause});"
         " to remove it sooner, run `zmqchat erase --user NAME --verify` later"
     )
+
+
+def _merge_index(database: Database) -> str:
+    """Return what has prevented the merge, or "". Nodes then continue it."""
+    try:
+        with bulk_mode(database):
+            sqlite_index_merge.finish(database)
+    except peewee.OperationalError as error:  # such as a full disk
+        return error_text(error)
+    return ""

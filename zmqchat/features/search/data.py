@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from zmqchat.features.search.notes import extract_words
 from zmqchat.store.db import key_values
 from zmqchat.store.db.bulk import RowChange
+from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.declarations import FeatureData, PersonalData, TimeKey
 from zmqchat.store.models import (
@@ -35,6 +36,12 @@ def _mention_words(database: Database, person: Person) -> Iterator[RowChange]:
             yield RowChange(words, is_outdated, is_counted=False)
 
 
+def _request_merge(database: Database, _: Person) -> int:
+    """Remove the words of the messages that the erasure has deleted from SQLite's index."""
+    sqlite_index_merge.request(database)
+    return 0
+
+
 _WORD_INDEX_KEYS = (
     key_values.USER_WORDS_SINCE,
     key_values.DETAILS_WORDS_SINCE,
@@ -50,7 +57,8 @@ DATA = FeatureData(
         *(TimeKey(key, voids=key_values.WORDS_CHECKED) for key in _WORD_INDEX_KEYS),
     ],
     personal_data=[
-        PersonalData("note word", export=lambda *_: (), rows=_mention_words, after="case entry")
+        PersonalData("note word", export=lambda *_: (), rows=_mention_words, after="case entry"),
+        PersonalData("index word", export=lambda *_: (), erase=_request_merge, after="message"),
     ],
     references=[
         (SearchTextTable.message, MessageTable.id),

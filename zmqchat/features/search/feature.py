@@ -9,5 +9,8 @@ FEATURE = Feature(
     routes={"Search": [api]},
     data=DATA,
     components=lambda services: [Search(services.store)],
-    tasks=lambda services: [services.component(Search).index_task],
+    tasks=lambda services: [
+        services.component(Search).index_task,
+        services.component(Search).merge_task,
+    ],
 )

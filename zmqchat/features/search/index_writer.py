@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import peewee
 
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 
 
@@ -31,16 +32,23 @@ class IndexWriter:
 
     def write(self, change: Callable[[], bool]) -> bool:
         """Call ``change`` in a transaction that locks out erasures, and return its result."""
-        return self._thread.submit(self._write, change).result()
+        return self.run(lambda _: self._write(change))
 
-    def _write(self, change: Callable[[], bool]) -> bool:
+    def run[Result](self, work: Callable[[Database], Result]) -> Result:
+        """Call ``work``, which begins its own transactions, and return its result."""
+        return self._thread.submit(self._run, work).result()
+
+    def _run[Result](self, work: Callable[[Database], Result]) -> Result:
         database = self._transactions.database
         with self._connections.borrow_for_writing() as is_new:
             if is_new and isinstance(database, peewee.SqliteDatabase):
                 database.pragma("synchronous", "NORMAL")  # no fsync: lost entries are rebuilt
-            with self._transactions.write():
-                started = time.monotonic()
-                try:
-                    return change()
-                finally:
-                    self.lock_time_s += time.monotonic() - started
+            return work(database)
+
+    def _write(self, change: Callable[[], bool]) -> bool:
+        with self._transactions.write():
+            started = time.monotonic()
+            try:
+                return change()
+            finally:
+                self.lock_time_s += time.monotonic() - started

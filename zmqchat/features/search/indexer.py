@@ -26,6 +26,7 @@ from typing import Any
 
 import peewee
 
+from zmqchat.features.search import index_merger
 from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE
 from zmqchat.features.search.field_index import FieldIndexer
 from zmqchat.features.search.index_batches import IndexBatch, read_by_conversation, read_by_id
@@ -129,6 +130,10 @@ class Indexer:
                 lock_time_s * (1 / self._search.duty_cycle - 1), elapsed_s * BUSY_PAUSE_FACTOR
             )
         return pause_s if has_more else max(pause_s, POLL_INTERVAL_S)
+
+    def merge(self) -> float:
+        """Remove some deleted words from SQLite's index; return the seconds to wait afterwards."""
+        return index_merger.run(self._transactions.reader, self._writer)
 
     def step_words(self) -> bool:
         """Index some customers, fields and notes; return whether there may be more."""

@@ -2,9 +2,11 @@
 
 from collections.abc import Callable
 
+import peewee
+
 from zmqchat.chat.poll_position import PollPosition
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused
-from zmqchat.features.search import notes
+from zmqchat.features.search import index_merger, notes
 from zmqchat.features.search.conversations import ConversationSearch
 from zmqchat.features.search.indexer import Indexer
 from zmqchat.features.search.messages import MessageSearch
@@ -27,9 +29,17 @@ class Search:
         self.index_task = PeriodicTask(
             "index messages", self.index_batch, lambda: self._pause_s, min_s=0
         )
+        self.merge_task = PeriodicTask(
+            "merge the search index",
+            self._merge,
+            lambda: self._merge_pause_s,
+            min_s=0,
+            is_needed=lambda: isinstance(store.transactions.database, peewee.SqliteDatabase),
+        )
         self._store = store
         self._position = PollPosition(store, look_back_ms=0)  # the indexers look back themselves
         self._pause_s = 0.0
+        self._merge_pause_s = index_merger.POLL_INTERVAL_S
         store.on_close(self.indexer.close)
 
     async def messages(
@@ -68,3 +78,7 @@ class Search:
         self._pause_s = await self._store.read(lambda _: self.indexer.run(window.since_ms))
         self._position.finish(window)
         return self._pause_s
+
+    async def _merge(self) -> None:
+        self._merge_pause_s = index_merger.POLL_INTERVAL_S  # stays in effect after an error
+        self._merge_pause_s = await self._store.read(lambda _: self.indexer.merge())

@@ -1,4 +1,4 @@
-"""Reads the edit history: the earlier texts of messages, and the list of edited messages."""
+"""The edit history: the earlier texts of messages, and the list of edited messages."""
 
 from collections.abc import Collection
 from typing import NamedTuple
@@ -25,9 +25,10 @@ class EditRef(NamedTuple):
 
 
 def read(database: Database, message_ids: Collection[int]) -> dict[int, list[EarlierText]]:
-    """Return the earlier texts by message id, oldest first; unchanged messages are omitted."""
+    """Return the earlier texts by message id, oldest first; a message with none is omitted."""
     edit = MessageEditTable
     query = edit.select(edit.message, edit.version, edit.msg, edit.file_name, edit.at)
+    query = query.where(edit.msg != "")  # see `delete_texts`
     history: dict[int, list[EarlierText]] = {}
     for batch in batched(message_ids):
         rows = fetch_rows(database, query.where(edit.message.in_(batch)).order_by(edit.version))
@@ -41,6 +42,12 @@ def read(database: Database, message_ids: Collection[int]) -> dict[int, list[Ear
 def read_by_seq(database: Database, conversation: str, seq: int) -> list[EarlierText]:
     message_id = get_message(database, conversation, seq).id
     return read(database, [message_id]).get(message_id, [])
+
+
+def delete_texts(database: Database, message_id: int) -> None:
+    """Delete a message's earlier texts and file names, but keep the record of its edits."""
+    emptied = MessageEditTable.update(msg="", file_name=None)
+    emptied.where(MessageEditTable.message == message_id).execute(database)
 
 
 def get_message(database: Database, conversation: str, seq: int) -> MessageRow:

@@ -1,7 +1,8 @@
 """Edits and withdraws messages.
 
 The message row always has the current text, so lists and e-mails need no other table.
-The replaced text moves to ``message_edit``; see `earlier_texts`.
+The replaced text moves to ``message_edit``; see `earlier_texts`. A customer's withdrawal empties
+those rows. They stay, since clients that reconnect find edits by them.
 """
 
 from typing import NamedTuple
@@ -17,13 +18,14 @@ from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import AnswerWithdrawn, CustomerEdited, Event
 from zmqchat.store.cases.case_state import Answer
 from zmqchat.store.cases.thanks import is_thanks
+from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.rows import MessageRow, decode_file
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import delivery_states, files, scheduled
 from zmqchat.store.messages.conversations import message_rows
-from zmqchat.store.messages.earlier_texts import get_message
+from zmqchat.store.messages.earlier_texts import delete_texts, get_message
 from zmqchat.store.models import (
     KIND_TEXT,
     ConversationTable,
@@ -233,7 +235,9 @@ def _replace(database: Database, old: MessageRow, new: MessageRow) -> None:
         file_name=None if old.file is None else decode_file(old.file).name,
         at=new.edit_time,
     ).execute(database)
-    _reindex(database, old.id, new.msg)
+    if new.is_withdrawn and new.author == new.conversation:
+        delete_texts(database, old.id)
+    _reindex(database, new)
     if new.file != old.file:
         files.delete_for_messages(database, [old.id])
 
@@ -259,9 +263,11 @@ def _to_event(
     return AnswerWithdrawn(answer, next_answer)
 
 
-def _reindex(database: Database, message_id: int, text: str) -> None:
+def _reindex(database: Database, new: MessageRow) -> None:
     """Reindex an edited message, unless it is not indexed yet. Its row must be locked."""
     table = SearchTextTable
     # SQLite's triggers maintain the full-text index on DELETE and INSERT only.
-    if table.delete().where(table.message == message_id).execute(database):
-        table.insert(message=message_id, tokens=tokenize(text)).execute(database)
+    if table.delete().where(table.message == new.id).execute(database):
+        table.insert(message=new.id, tokens=tokenize(new.msg)).execute(database)
+        if new.is_withdrawn:
+            sqlite_index_merge.request(database)

@@ -35,7 +35,7 @@ export function openEditDialog(message, { submit, onClose }) {
   guardUnload(() => field.isConnected && field.value !== getCaption(message));
   const saveButton = openMessageDialog({
     title: t("edit.title"),
-    content: [field],
+    content: [field, makeHistoryHint()],
     confirmLabel: t("edit.save"),
     onClose,
     run: async () => {
@@ -55,14 +55,20 @@ export function openEditDialog(message, { submit, onClose }) {
  * @param {import("../../client/protocol.js").Message} message
  * @param {EditHandlers} handlers
  */
-export function openWithdrawDialog({ file }, { submit, onClose }) {
+export function openWithdrawDialog({ file, agent }, { submit, onClose }) {
+  const content = file ? [make("p", "", t("edit.file_deleted"))] : [];
+  if (agent !== null) content.push(makeHistoryHint()); // a customer's earlier texts are deleted
   openMessageDialog({
     title: t("edit.withdraw_title"),
-    content: file ? [make("p", "", t("edit.file_deleted"))] : [],
+    content,
     confirmLabel: t("edit.withdraw"),
     onClose,
     run: () => submit({ act: "withdraw" }),
   });
+}
+
+function makeHistoryHint() {
+  return make("p", "edit-hint", t("edit.hint"));
 }
 
 /**
@@ -80,11 +86,7 @@ function openMessageDialog({ title, content, confirmLabel, run, onClose }) {
   const errorLabel = make("p", "problem");
   errorLabel.setAttribute("role", "alert");
   const dialog = make("dialog", "edit-dialog", make("h2", "", title), ...content);
-  dialog.append(
-    make("p", "edit-hint", t("edit.hint")),
-    errorLabel,
-    make("div", "answers", cancel, confirm),
-  );
+  dialog.append(errorLabel, make("div", "answers", cancel, confirm));
   dialog.setAttribute("aria-label", title);
   cancel.addEventListener("click", () => dialog.close());
   confirm.addEventListener("click", async () => {

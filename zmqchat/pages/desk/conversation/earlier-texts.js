@@ -33,6 +33,8 @@ function showEarlierTexts(anchor) {
   function draw() {
     showLoadState(list, texts, title);
     list.replaceChildren(...(texts.data?.data ?? []).map(makeItem));
+    // A customer's withdrawal deletes them.
+    if (texts.data?.data.length === 0) list.append(make("li", "", t("message.withdrawn")));
   }
 }
 
