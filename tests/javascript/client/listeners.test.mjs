@@ -128,6 +128,28 @@ function openConversation(context, startSeq = 0) {
   return page;
 }
 
+test("a lower read mark counts only once the node confirms it", async (context) => {
+  const { marks, markLoads, wait } = openConversation(context);
+  const load = async (customerReadSeq) => {
+    await wait();
+    markLoads.shift().resolve({ lastSeq: 5, customerReadSeq, deskReadSeq: 5 });
+    await wait();
+    return marks.customerReadSeq;
+  };
+  const report = (seq) => marks.onRead({ conversation: "ann", seq, reader: "ann" });
+  marks.open("ann");
+  assert.equal(await load(4), 4);
+  report(3); // a late event
+  assert.equal(marks.customerReadSeq, 4);
+  assert.equal(await load(4), 4);
+  report(1);
+  assert.equal(await load(1), 1);
+  marks.refresh();
+  await wait();
+  report(5); // it overtakes the response
+  assert.equal(await load(1), 5);
+});
+
 for (const [complete, loads] of [
   [true, 0],
   [false, 1],

@@ -1,7 +1,8 @@
 /**
  * Tracks the read marks in the open conversation: one for the customer, and one for the desk (all
- * agents). A read mark is the seq, or sequence number, of the last message read. A mark
- * only increases, so late and duplicate events are harmless.
+ * agents). A read mark is the seq, or sequence number, of the last message read. An event
+ * only increases a mark, so late and duplicate ones are harmless. The node lowers the customer's
+ * mark if a stranger has set it, so a lower one is loaded again.
  *
  * The unread range is fixed when the conversation is opened and does not change as messages are
  * marked as read.
@@ -25,6 +26,7 @@ export class ReadMarks {
   #conversation = "";
   #customerReadSeq = 0;
   #deskReadSeq = 0;
+  #reportedSeq = 0; // the customer's highest mark in the events since the last load began
   #loader = new CoalescedLoad(() => this.#load());
 
   /**
@@ -72,21 +74,33 @@ export class ReadMarks {
   onRead({ conversation, seq, reader }) {
     if (conversation !== this.#conversation) return;
     if (reader === this.#desk) this.#advance(0, seq);
-    else this.#advance(seq, 0);
+    else this.#onCustomerRead(seq, 0);
   }
 
   /** @param {import("./protocol.js").ResumeResult} result */
   onResumed({ customerRead, deskRead }) {
     if (customerRead === undefined || deskRead === undefined) this.refresh();
-    else this.#advance(customerRead, deskRead);
+    else this.#onCustomerRead(customerRead, deskRead);
+  }
+
+  /**
+   * @param {number} customerRead
+   * @param {number} deskRead
+   */
+  #onCustomerRead(customerRead, deskRead) {
+    this.#reportedSeq = Math.max(this.#reportedSeq, customerRead);
+    if (customerRead < this.#customerReadSeq) this.refresh();
+    this.#advance(customerRead, deskRead);
   }
 
   async #load() {
     const conversation = this.#conversation;
+    this.#reportedSeq = 0;
     const readState = await this.#fetchReadState(conversation);
     if (conversation !== this.#conversation) return; // another conversation was opened meanwhile
     const { lastSeq, customerReadSeq, deskReadSeq } = readState;
     this.unread ??= { afterSeq: this.#isDeskSide ? deskReadSeq : customerReadSeq, lastSeq };
+    this.#customerReadSeq = this.#reportedSeq;
     this.#advance(customerReadSeq, deskReadSeq);
   }
 
