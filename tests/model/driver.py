@@ -76,6 +76,7 @@ from zmqchat.store.jobs import stored_times
 from zmqchat.store.messages import (
     conversation_lists,
     conversations,
+    customer_profile,
     delivery_states,
     earlier_texts,
     scheduled_lists,
@@ -314,6 +315,7 @@ class Driver:
                 routes.add(transactions.database, now_ms, customer, seq, route)
                 return seq
 
+        self._write(customer_profile.update, customer, {"email": route.to})
         return self._write(receive)
 
     def review_scheduled(self) -> None:

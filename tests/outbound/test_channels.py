@@ -20,7 +20,7 @@ from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import routes
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.jobs import leases
-from zmqchat.store.messages import delivery_states, edits
+from zmqchat.store.messages import customer_profile, delivery_states, edits
 from zmqchat.store.outbound import channel_answers, event_queue
 
 ZOE, CHANNEL = "v-email-0123456789abcdef", "pager-1"
@@ -200,7 +200,8 @@ async def test_an_expired_answer_fails(db):
 
 async def test_answers_fail_once_no_node_has_their_channel(db):
     async with answered(db) as pager:
-        await pager.question(customer="yan")
+        await pager.store.write(customer_profile.update, "yan", {"email": "yan@home.example"})
+        await pager.question("yan@home.example", "yan")
         pager.restart({})
         await pager.channels.find_former_channels()
         invented = ZOE.replace("0", "1")

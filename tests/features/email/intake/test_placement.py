@@ -15,6 +15,7 @@ from tests.features.email.intake.shop import (
 from tests.support.accounts import ask, bearer, error_of
 from tests.web.teams import request
 from tests.web.world import signed
+from zmqchat.store.cases import case_entries
 from zmqchat.store.messages import customer_profile
 
 
@@ -50,7 +51,36 @@ async def test_only_replies_enter_the_chat_and_only_while_the_address_is_verifie
         await shop.store.write(customer_profile.update, visitor, {"email": EVE})
         await shop.reply(key, "To an old mail")
         assert await shop.texts(visitor) == ["Hello", "By address", "By references"]
-        assert (await shop.texts())[-1] == "To an old mail"
+        assert (await shop.texts())[-1].endswith("To an old mail")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("address", [EVE, ""], ids=["replaced", "removed"])
+@pytest.mark.parametrize("sender", [ANN, "ann@work.example"])
+async def test_a_mail_to_a_former_address_continues_and_links_nothing(tmp_path, address, sender):
+    async with open_shop(tmp_path) as shop:
+        visitor = await shop.chat()
+        key = await shop.sent_key(visitor)
+        await shop.store.write(customer_profile.update, visitor, {"email": address})
+        await shop.reply(key, "Which order is this about?", **verified(sender))
+        assert await shop.customer(sender) not in (None, visitor)
+        assert await shop.linked(visitor) == await shop.linked(visitor, "offers") == []
+        assert (await shop.store.read(case_entries.read_case, visitor)).waiting_since
+
+
+@pytest.mark.long
+async def test_a_thread_that_has_continued_a_chat_keeps_its_recipient(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        visitor = await shop.chat()
+        key = await shop.sent_key(visitor)
+        await shop.reply(key, "First")
+        await shop.store.write(customer_profile.update, visitor, {"email": EVE})
+        await shop.call("/api/messages", {"msg": "Still there?"}, "ann")
+        await shop.reply(key, "Second")
+        (thread,) = await shop.customers()
+        assert await shop.texts(thread) == ["First", "Second"]
+        assert (await shop.delivery(thread))["channel"]["to"] == ANN
+        assert (await shop.store.read(case_entries.read_case, visitor)).waiting_since
 
 
 @pytest.mark.parametrize(

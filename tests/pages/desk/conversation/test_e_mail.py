@@ -268,6 +268,7 @@ def test_a_chat_switches_between_its_channels(windows, staff, mail_servers):
     inbox = mail_servers.account("vera")
     vera = windows.peers.customer(staff.urls[0], "Vera", "Hello")
     with staff.transactions() as transactions:  # as after her reply to a letter
+        customer_profile.update(transactions, vera.user, {"email": inbox.address})
         route = ReplyRoute("mailbox-support", inbox.address, subject="Wool")
         routes.add(transactions.database, 0, vera.user, 1, route)
     desk = open_desk(windows, staff, "Vera")
