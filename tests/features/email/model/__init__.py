@@ -5,4 +5,5 @@ wrote and to whom, without any of the product's code, and `checks` compares the 
 Every text and subject has a unique *mark*, by which it is found again.
 
 `desks` is a story of drafts, whose requests come from `tabs` and are judged by `witness`.
+`addresses` is a story of chats that change, lose and share their addresses.
 """

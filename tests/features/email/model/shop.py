@@ -22,7 +22,8 @@ from zmqchat.config import MailboxConfig
 from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
-from zmqchat.store.models import ScheduledMessageTable
+from zmqchat.store.models import EventTable, ScheduledMessageTable, fetch_rows
+from zmqchat.store.outbound.event_queue import IS_ANSWER
 
 AGENTS = {"sales": "anna", "support": "sam"}
 
@@ -93,8 +94,8 @@ class ModelShop(Shop):
         for message in await self.call(f"/chatMsg/getHistoryChat/{name}?limit=500"):
             for mark in [one for one in MARK.findall(message["msg"]) if "text" in one][:1]:
                 seqs.setdefault(mark, []).append(message["seq"])
-        contact = (await self.delivery(name))["channel"]["to"]
-        return Conversation(self.rows[name]["lastSeq"], contact, seqs)
+        channel = (await self.delivery(name))["channel"]  # a chat may have none
+        return Conversation(self.rows[name]["lastSeq"], channel["to"] if channel else "", seqs)
 
     def find(self, mark: str) -> list[str]:
         """Return the conversation of each message that is this letter."""
@@ -163,6 +164,11 @@ class ModelShop(Shop):
 
         await eventually(read_state, lambda state: state in ("sent", "failed"))
         return next((one for one in reversed(self.sent) if mark in one.marks), None)
+
+    async def await_empty_queue(self) -> None:
+        """Wait until every answer has left, or needs no e-mail."""
+        queued = EventTable.select(EventTable.id).where(IS_ANSWER)
+        await eventually(lambda: self.store.read(fetch_rows, queued), [])
 
     async def erase(self, name: str) -> None:
         path, body = f"/api/customers/{name}/erasure", {"confirm": "erase"}
