@@ -41,7 +41,7 @@ import {
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
-import { activateParts, resetParts, showParts } from "./parts.js";
+import { activateParts, clearParts, resetParts, showParts } from "./parts.js";
 import { sendOpenLetter } from "./sending.js";
 import { activateSessions, getOrigin, getSession, moveSession, saveOrigin } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
@@ -197,6 +197,7 @@ function close() {
   if (chat.composer.letter) chat.showDraft();
   followDefaults(null);
   showFrame(null);
+  clearParts();
   expand(false);
   undoHistory.clear();
   letterChanged.emit();
