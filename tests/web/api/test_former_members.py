@@ -43,8 +43,9 @@ async def test_a_new_topic_does_not_go_to_a_former_member(tmp_path, way):
         else:
             await call(here, "ann", "/api/messages", {"msg": "My IBAN has changed"})
         assert await list_assignees(here) == {ann: None, ben: "anna"}
-        history = await request(here, "sam", f"/api/conversations/{ann}/messages")
-        assert error_of(history) == (404, "not_found")
+        history = f"/chatMsg/getHistoryChat/{ann}"
+        assert "IBAN" in str(await call(here, "root", history))
+        assert error_of(await request(here, "sam", history)) == (404, "not_found")
 
 
 async def test_he_keeps_an_open_topic_and_those_of_an_unrestricted_team(tmp_path):
