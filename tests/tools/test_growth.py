@@ -9,7 +9,7 @@ import pytest
 from tests.store.stores import TempSqlite
 from tests.support.processes import PATIENCE_S, ROOT
 from tests.tools.bench.filled import fill
-from tests.tools.growth import searches
+from tests.tools.growth import erasure, searches
 
 
 @pytest.mark.large
@@ -29,3 +29,11 @@ def test_the_counted_node_stores_and_indexes_in_equal_batches(tmp_path: Path) ->
     output = subprocess.check_output(argv, cwd=ROOT, text=True, timeout=PATIENCE_S)
     assert output.split()[::2] == ["start", "delivery", "indexing", "periodic"]
     assert place.run("SELECT count(*) FROM search_text") == [(500,)]
+
+
+@pytest.mark.large
+def test_chat_messages_are_timed_beside_an_erasure(tmp_path: Path) -> None:
+    fill(tmp_path / "filled.db", 2000, 10)
+    result = erasure.measure(tmp_path / "filled.db", tmp_path)
+    assert result.alone_s
+    assert result.beside_s

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import os
 import shutil
 import statistics
 import sys
@@ -13,7 +14,7 @@ import click
 
 from tests.tools.bench.filled import fill, fill_url
 from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, BenchError
-from tests.tools.growth import desk, instructions, queries, searches
+from tests.tools.growth import desk, erasure, instructions, queries, searches
 from tests.tools.growth.counted_node import BATCH
 from tests.tools.growth.stores import fill_once, filled_server, history_file, history_server
 
@@ -125,6 +126,24 @@ def time_desk(folder: Path, conversations: int, runs: int) -> None:
         except BenchError as error:
             raise click.ClickException(str(error)) from None
     click.echo("\n".join(desk.format_table(samples)))
+
+
+@main.command("erasure")
+@_folder
+@click.option("--stored", type=click.IntRange(1000), default=200_000, help="Messages. [200000]")
+def time_erasure(folder: Path, stored: int) -> None:
+    """Erase a customer with 200 messages on SQLite; fail if a chat message takes over 0.5 s."""
+    store = folder.resolve() / f"erasure-{stored}.db"
+    fill_once(store, lambda new: fill(new, stored, stored // erasure.CUSTOMER_MESSAGES))
+    with tempfile.TemporaryDirectory(dir=store.parent) as name:
+        result = erasure.measure(store, Path(name))
+    click.echo(f"{'chat':20}{'messages':>9}{'median ms':>10}{'slowest ms':>11}")
+    for label, delays_s in (("alone", result.alone_s), ("beside the erasure", result.beside_s)):
+        median_ms, slowest_ms = statistics.median(delays_s) * 1000, max(delays_s) * 1000
+        click.echo(f"{label:20}{len(delays_s):9}{median_ms:10.0f}{slowest_ms:11.0f}")
+    load = f"{os.getloadavg()[0]:.1f} on {os.process_cpu_count()} cores"
+    click.echo(f"the erasure took {result.erasure_s:.1f} s; load average {load}")
+    sys.exit(max(result.beside_s) > erasure.MAX_DELAY_S)
 
 
 def _report(results: Iterator[searches.Result]) -> bool:
