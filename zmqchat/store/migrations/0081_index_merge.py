@@ -6,7 +6,7 @@ import peewee
 
 
 def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
-    if isinstance(db, peewee.SqliteDatabase):
+    if not isinstance(db, peewee.MySQLDatabase):
         db.execute_sql(
             "INSERT OR IGNORE INTO setting (`key`, value) SELECT 'index_merges', '1 0 0'"
             " WHERE EXISTS (SELECT 1 FROM erasure) OR EXISTS (SELECT 1 FROM message_edit)"

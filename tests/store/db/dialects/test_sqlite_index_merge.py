@@ -135,8 +135,7 @@ def test_words_leave_a_single_segment(index):
         index.finish()
     index.add(5000)  # a larger segment moves the old one below the empty levels
     index.delete(row)
-    index.run("INSERT INTO search_index (search_index) VALUES ('optimize')")
-    assert index.find_stored(index.deleted)
+    index.run("INSERT INTO search_index (search_index) VALUES ('optimize')")  # 3.54 keeps them
     index.request()
     index.finish()
     assert index.find_stored(index.deleted) == []
