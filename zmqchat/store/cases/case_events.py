@@ -99,6 +99,12 @@ class VisitorSignedIn(Event, frozen=True):
     """The visitor signed in to the website, and now has another conversation."""
 
 
+class FieldsArrived(Event, frozen=True):
+    """The fields that came after the customer's first message match another team."""
+
+    team: str
+
+
 # Help articles.
 
 

@@ -10,6 +10,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
       asks for a person          open    yes                             none, if a bot
     the customer edits           open    yes, unless it is only thanks   (1)
     the visitor signs in         -       -                               -
+    late fields choose a team    -       -                               none
     articles are offered         -       -                               -
     an article helped (7)        done    no                              -
     an agent writes              -       no                              the agent, if none

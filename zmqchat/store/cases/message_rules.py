@@ -84,6 +84,12 @@ def _customer_edited(case: CaseState, event: events.CustomerEdited, now_ms: int)
     return steps.explain_requeue(case, queued, RequeueReason.EDITED)
 
 
+def _fields_arrived(case: CaseState, event: events.FieldsArrived, now_ms: int) -> Change:
+    if case.is_done or is_typing(case.typed_at, now_ms):
+        return Change(case)
+    return Change(replace(case, team=event.team, assignee=None))
+
+
 def _answer_withdrawn(case: CaseState, event: events.AnswerWithdrawn, _now_ms: int) -> Change:
     changed = waits.take_back(case, event.answer, event.next_answer)
     return steps.explain_requeue(case, changed, RequeueReason.WITHDRAWN)
@@ -232,6 +238,7 @@ RULES: Final[Rules] = {
     events.DeskWrote: _desk_wrote,
     events.StartedDone: _started_done,
     events.CustomerEdited: _customer_edited,
+    events.FieldsArrived: _fields_arrived,
     events.AnswerWithdrawn: _answer_withdrawn,
     events.CopyFailed: _copy_failed,
     events.AnswerFailed: _answer_failed,

@@ -46,6 +46,7 @@ from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_edits, customer_profile
 from zmqchat.store.messages.customer_edits import CustomerEdit
 from zmqchat.store.outbound import answer_mails
+from zmqchat.store.writer import late_fields
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.inapplicable import require_for
@@ -383,6 +384,8 @@ class CustomerHandler(ApiHandler):
             proof = await self._make_proof(name, before, changes.get("email", ""), update.client_id)
         await self._take_name(name, claims)
         details, edits = await self._save(name, before, changes, edit)
+        if fields is not None or details.proven.fields != before.proven.fields:
+            await self._route_late(name)
         if not self.caller.has_scope(Scope.READ):
             sent = fields and {key: fields[key] for key in fields.keys() & update.fields}
             self.respond(ProfileUpdateResult("", ignored, fields=sent))
@@ -396,6 +399,14 @@ class CustomerHandler(ApiHandler):
             return None
         changes = check_field_changes(raw)
         return await self._records.set_fields(self.services, name, self.viewer, changes)
+
+    async def _route_late(self, name: str) -> None:
+        store = self.services.store
+        router = store.rules.router
+        if router is None or not router.has_fields:
+            return
+        if update := await store.write(late_fields.route, router, name):
+            self.services.chat.cases.publish(name, *update)
 
     async def _check_same_address(self, name: str, email: str) -> None:
         own = await self.services.store.read(channel_addresses.find_by_customer, name)
