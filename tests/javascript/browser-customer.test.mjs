@@ -91,6 +91,7 @@ class Browser {
     const own = await page.findOwn(
       user,
       async () => true,
+      async ({ user }) => this.written.has(user),
       async () => null,
     );
     const hasMessages = own !== null && own.user !== user && this.written.has(own.user);
@@ -212,17 +213,50 @@ for (const user of [USER, ANN]) {
     const options = { tab: makeArea() };
     assert.equal(await browser.open("page", "", options), user);
     browser.cookies.clear(); // the browser's session has ended
-    assert.equal(await browser.open("page", "", options), BOB);
+    assert.equal(await browser.open("page", "", options), undefined);
   });
 }
 
-test("a user's sign-out keeps a guest's conversation", async () => {
+test("a sign-in ends a guest of the full page, and notifies the desk", async () => {
   const browser = new Browser();
   await browser.write("page", BOB);
   await browser.write("widget", USER, { namesUser: true });
-  assert.equal(await browser.open("page"), BOB);
+  assert.equal(JSON.parse(browser.storage.widget.get(`signed-in/${BOB}`)).token, BOB);
+  assert.equal(await browser.open("page"), USER);
   browser.marks.write("shop", ["user"]);
+  assert.equal(await browser.open("page"), undefined);
+});
+
+test("a guest stays beside a user who was stored before, also after her sign-out", async () => {
+  const browser = new Browser();
+  browser.storeBare(browser.storage.widget, USER);
+  await browser.write("page", BOB);
+  await browser.write("widget", USER, { namesUser: true });
   assert.equal(await browser.open("page"), BOB);
+  assert.equal(browser.marks.read("shop").named, 1);
+  browser.marks.write("shop", ["user"]);
+  assert.equal(browser.marks.read("shop").named, 0);
+  assert.equal(await browser.open("page"), BOB);
+});
+
+test("a widget's page can neither take nor plant the guest of another site", async () => {
+  for (const victim of [ANN, ""]) {
+    const browser = new Browser();
+    if (victim) await browser.write("page", victim);
+    const origin = { renewAt: 2e12, site: "shop", kind: "guest", left: 0, storedAt: Date.now() };
+    browser.storage.widget.set(KEY, JSON.stringify({ ...identityOf(BOB), ...origin }));
+    assert.equal(await browser.open("widget", "", { site: "blog" }), BOB);
+    assert.equal(await browser.open("page"), victim || undefined);
+  }
+});
+
+test("a link sees the widget's customer behind an empty visitor of the full page", async () => {
+  const browser = new Browser();
+  browser.storeBare(browser.storage.page, "v-empty@shop");
+  browser.written.clear();
+  await browser.write("widget", ANN);
+  const { tab } = await browser.followLink(BOB);
+  assert.equal(JSON.parse(tab.get(KEY)).role, "stranger");
 });
 
 test("sites stay separate, also for a visitor who had none", async () => {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { IDENTITY_KEY, UserStorage } from "../../zmqchat/pages/customer/ownership.js";
+import { IDENTITY_KEY } from "../../zmqchat/pages/customer/ownership.js";
+import { UserStorage } from "../../zmqchat/pages/customer/user-storage.js";
 import { HostStorage } from "../../zmqchat/pages/widget/identity-storage.js";
 
 /** A browser's storage, whose own keys are its items. It refuses texts longer than `room`. */

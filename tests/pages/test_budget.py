@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 NODES = 2
 
 # The transfer size of a page with everything it loads.
-MAX_CHAT_BYTES = 106_000
+MAX_CHAT_BYTES = 103_000
 
 
 def heaviest_language(*catalogues: str) -> str:

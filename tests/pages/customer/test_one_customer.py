@@ -131,5 +131,5 @@ def test_a_users_question_reaches_her_account_until_she_signs_out(windows, shop)
     customer.sees("from the help centre")
     customer.box.fill("a draft")
     with customer.page.expect_navigation():
-        widget.call("identify", None)
+        widget.page.evaluate('localStorage.clear(); zmqchat("identify", null)')
     starts_over(customer)

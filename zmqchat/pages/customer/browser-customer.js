@@ -35,7 +35,7 @@
  * @property {string} label of the node's cookie when the page loaded
  */
 
-import { IDENTITY_KEY, siteOf } from "./ownership.js";
+import { IDENTITY_KEY, SIGNED_IN_PREFIX, siteOf } from "./ownership.js";
 import { SITE_SEPARATOR } from "./site-identity.js";
 
 const DROPPED_KEY = "zmqchat-identity-dropped"; // the last guest, whom no cookie must restore
@@ -152,8 +152,9 @@ export class BrowserCustomer {
    */
   async join(canLeave) {
     const own = this.current;
-    const { isWidget, namesUser, canShare, label } = this.#getPlace();
-    if (!canShare || own?.role || namesUser || own?.kind === "user") return false;
+    const { isWidget, namesUser, label } = this.#getPlace();
+    if (namesUser && !own) await this.endSharedGuest();
+    if (!this.#canShare(own) || own?.role || namesUser || own?.kind === "user") return false;
     if (own && (!label || label === this.#makeLabel(own))) return false;
     const shared = await this.#findShared(own?.site);
     if (!shared || shared.user === own?.user) return false;
@@ -165,6 +166,21 @@ export class BrowserCustomer {
     if (this.hasEnded(shared) || this.current?.user !== own?.user) return true;
     this.#write(shared, { ...shared, role: isUser ? "shared" : undefined });
     return true;
+  }
+
+  /** A sign-in ends a guest, also one who has written only in the full page. The desk is notified. */
+  async endSharedGuest() {
+    const { site, canShare, label } = this.#getPlace();
+    const guest = canShare && label.startsWith("guest") ? await this.#findShared() : null;
+    if (guest?.kind !== "guest") return;
+    this.#browser.set(SIGNED_IN_PREFIX + guest.user, JSON.stringify(guest));
+    this.#marks.write(site, ["guest"]);
+  }
+
+  /** @param {StoredIdentity | null} own A widget's page stores it, and could name any site there. */
+  #canShare(own) {
+    const { site, isWidget, canShare } = this.#getPlace();
+    return canShare && !(isWidget && own && own.site.toLowerCase() !== site.toLowerCase());
   }
 
   /** @returns {Promise<(Identity & StoredIdentity) | null>} the customer in the node's cookie */
@@ -179,12 +195,12 @@ export class BrowserCustomer {
   /** Offer this place's identity to the others. A guest never displaces a user. */
   async share() {
     const own = this.current;
-    const { isWidget, canShare, label } = this.#getPlace();
-    if (!own || own.role || !canShare || this.hasEnded(own)) return;
+    const { isWidget, label } = this.#getPlace();
+    if (!own || own.role || !this.#canShare(own) || this.hasEnded(own)) return;
     if (own.kind === "user" && !isWidget) return; // a remembered link
     // A visitor without a site joins the first one that is opened, and no other.
     if (!isWidget && !siteOf(own.user)) this.#browser.set(this.#key, JSON.stringify(own));
-    this.#marks.write(own.site);
+    this.#marks.write(own.site, [], own.kind === "user");
     if (!this.#marks.read(own.site) || label === this.#makeLabel(own)) return;
     if (own.kind === "guest" && label.startsWith(this.#describeMark({ ...own, kind: "user" })))
       return;
@@ -192,19 +208,26 @@ export class BrowserCustomer {
   }
 
   /**
-   * Return the browser's customer for a link: its addressee if any place has her, or else another.
+   * Return the browser's customer for a link: its addressee if any place has her, or else another,
+   * preferably one with messages.
    * @param {string} addressee
    * @param {(token: string) => Promise<boolean>} isAccepted
+   * @param {(identity: StoredIdentity) => Promise<boolean>} hasMessages
    * @param {() => Promise<Identity | null>} readBackup
    * @returns {Promise<StoredIdentity | null>}
    */
-  async findOwn(addressee, isAccepted, readBackup) {
+  async findOwn(addressee, isAccepted, hasMessages, readBackup) {
     const known = [this.lasting, await this.#findShared()].flatMap((one) =>
       one && !this.hasEnded(one) ? one : [],
     );
-    for (const one of [...known.filter(({ user }) => user === addressee), ...known]) {
-      if (await isAccepted(one.token)) return one;
+    const accepted = [];
+    for (const one of known) {
+      if (!(await isAccepted(one.token))) continue;
+      if (one.user === addressee) return one;
+      accepted.push(one);
     }
+    const [first, second] = accepted;
+    if (first) return second && !(await hasMessages(first)) ? second : first;
     const backup = this.#key === IDENTITY_KEY && !this.distrustsBackup && (await readBackup());
     return backup && (await isAccepted(backup.token))
       ? { ...backup, renewAt: 0, ...this.#makeOrigin(backup.user) }

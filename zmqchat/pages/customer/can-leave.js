@@ -2,7 +2,8 @@
 
 import { desk } from "../chat/session.js";
 import { rethrowUnexpected } from "../client/rest.js";
-import { hasLocalData } from "../compose/local-data.js";
+import { Drafts, REPLY_PREFIX } from "../compose/drafts.js";
+import { openUnsentStorage } from "../compose/page-unsent-storage.js";
 import { makeApi } from "./token-api.js";
 
 /**
@@ -19,7 +20,8 @@ export async function canLeave({ user, token }, keepsHistory) {
       const { messages, hasMore } = await api.history(user, { after: customerReadSeq });
       if (hasMore || messages.some((one) => one.sender === desk && !one.withdrawn)) return false;
     }
-    return !hasLocalData(user);
+    const hasDraft = !new Drafts(user).isEmpty || !new Drafts(user, REPLY_PREFIX).isEmpty;
+    return !hasDraft && openUnsentStorage(user).all().length === 0;
   } catch (error) {
     rethrowUnexpected(error);
     return false;

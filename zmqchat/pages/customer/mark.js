@@ -5,8 +5,8 @@
  * This file is part of widget.js too, so it has no imports and no syntax from after 2019.
  *
  * @typedef {"guest" | "user"} Kind a user is one whom the site has named, with or without a token
- * @typedef {{since: number, guest: number, user: number}} Mark when it was created, and when each
- *   kind last left, or 0
+ * @typedef {{since: number, guest: number, user: number, named: number}} Mark when it was created;
+ *   when each kind last left, or 0; and 1 while a user is shared
  * @typedef {ReturnType<typeof openMarks>} Marks
  */
 
@@ -30,26 +30,28 @@ export function openMarks(jar, prefix, hostname, origins) {
 
   /** @param {string} site @returns {Mark | null} */
   function read(site) {
-    const [since, guest, user] = access(site).split("-").map(Number);
-    return since + guest + user ? { since, guest, user } : null;
+    const [since, guest, user, named] = access(site).split("-").map(Number);
+    return since + guest + user ? { since, guest, user, named } : null;
   }
 
   /**
    * Create or extend the mark, and record who leaves.
    * @param {string} site
    * @param {Kind[]} leaving
+   * @param {boolean} [sharesUser]
    */
-  function write(site, leaving = []) {
-    const mark = read(site) || { since: Date.now(), guest: 0, user: 0 };
+  function write(site, leaving = [], sharesUser) {
+    const mark = read(site) || { since: Date.now(), guest: 0, user: 0, named: 0 };
+    if (sharesUser || leaving.includes("user")) mark.named = sharesUser ? 1 : 0;
     for (const kind of leaving) mark[kind] = Math.max(Date.now(), mark[kind] + 1);
     // The random part shows whether the browser has accepted a domain.
     const text = [...Object.values(mark), Math.random()].join("-");
     // The widest domain comes first: only the browser knows the public suffixes, which it refuses.
     let domain = "";
+    const hosts = origins.map((origin) => new URL(origin).hostname);
     for (const label of hostname.split(".").reverse()) {
       domain = `.${label}${domain}`;
-      const isShared =
-        prefix && origins.some((origin) => `.${new URL(origin).hostname}`.endsWith(domain));
+      const isShared = prefix && hosts.some((host) => `.${host}`.endsWith(domain));
       if (!isShared || access(site, `${text};domain=${domain.slice(1)}`) === text) return;
     }
   }

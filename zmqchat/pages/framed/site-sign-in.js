@@ -1,7 +1,7 @@
 /**
  * Exchanges the token that the site's server has signed for a customer identity.
  *
- * Any stored identity is that of the host's user; see ownership.js. It is a guest's if they wrote
+ * Any stored identity is that of the host's user; see user-storage.js. It is a guest's if they wrote
  * while their token was expired. A user who is known to be blocked never becomes a guest.
  *
  * @typedef {import("../client/protocol.js").Identity} Identity
@@ -148,6 +148,7 @@ export class SiteSignIn {
     clearErasedTexts(identity);
     rememberBlock(identity.user, false);
     if (!(await this.#leaveGuest(isOnScreen))) return false;
+    if (!browserCustomer.current) await browserCustomer.endSharedGuest().catch(rethrowUnexpected);
     browserCustomer.store(identity);
     return true;
   }

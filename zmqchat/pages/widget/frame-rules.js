@@ -3,7 +3,7 @@
  * then waits until a busy node admits it. A *lazy* one loads it only if it cannot wait.
  *
  * @typedef {import("./page-user.js").NamedUser | null} User
- * @typedef {import("../customer/ownership.js").Values} Values the user's, from the browser's storage
+ * @typedef {import("../customer/user-storage.js").Values} Values the user's, from the browser's storage
  */
 
 import { IDENTITY_KEY, LAST_MESSAGE_KEY, SIGNED_IN_PREFIX } from "../customer/ownership.js";
