@@ -12,6 +12,7 @@ import peewee
 
 from zmqchat.features.backup import (
     access,
+    cancellations,
     channels,
     connections,
     customers,
@@ -100,6 +101,7 @@ _OPTIONAL: dict[str, dict[CarryOverGap, _Reader]] = {
     "deleted_keys": {CarryOverGap.DELETED_MESSAGES: channels.read_keys_of_deleted_messages},
     "erased_addresses": {CarryOverGap.ERASED_ADDRESSES: imports.read_erased_addresses},
     "ended_drafts": {CarryOverGap.DRAFTS: letters.read_ended_drafts},
+    "nonces": {CarryOverGap.CANCELLATIONS: cancellations.read_nonces},
     "objects": {CarryOverGap.OBJECTS: moved_files.read_known_objects},
     "audit_entries": {CarryOverGap.AUDIT_LOG: history.read_entries},
     "backups": {CarryOverGap.AUDIT_LOG: history.read_backups},
@@ -212,7 +214,6 @@ def apply(
     revocations.add_sign_outs(transactions, read("sign_outs"))
     channels.add_keys(transactions, read("deleted_keys"))
     imports.add_erased_addresses(transactions, read("erased_addresses"))
-    letters.end_drafts(transactions, read("ended_drafts"))
     moved_files.add_known_objects(transactions, read("objects"))
     changes = RepeatedChanges(doubt)
     if doubt is None:
@@ -220,6 +221,8 @@ def apply(
         people = BackupPeople(transactions, sealed_rows.readmit(transactions, names))
         _repeat_account_changes(transactions, read, people, changes)
         _repeat_customer_changes(transactions, read, people, changes)
+        cancellations.repeat(transactions, read("nonces"), changes)
+    letters.end_drafts(transactions, read("ended_drafts"))  # a cancelled letter is a draft by now
     return CarriedOver(erased, changes, read_gaps(read), since_ms)
 
 

@@ -43,6 +43,7 @@ class CarryOverGap(enum.Enum):
         " the backup: erase them again after it"
     )
     DRAFTS = "the e-mail drafts; sent or discarded ones may return: ask agents to check theirs"
+    CANCELLATIONS = "the cancellations; cancelled messages may be scheduled again: check them"
     OBJECTS = "the list of moved files; objects written since the backup may never be pruned"
     USED_IDS = "the id counters; ids may repeat, so programs may take new events for duplicates"
     MONITORED_BACKUPS = "the health records; daily backups are not monitored until the next one"
