@@ -35,7 +35,8 @@ export class ConfirmAddressCard {
    */
   show({ email, emailConfirmed, canSendMail }) {
     this.element.hidden = !email || (emailConfirmed && this.element.hidden);
-    setText(this.#state, t(emailConfirmed ? "own_address.confirmed" : "own_address.unconfirmed", { email }));
+    const state = emailConfirmed ? "own_address.confirmed" : "own_address.unconfirmed";
+    setText(this.#state, t(state, { email }));
     setText(this.#nextStep, t(canSendMail ? "own_address.open_link" : "own_address.no_mail"));
     this.#nextStep.hidden = emailConfirmed || Boolean(this.#token);
     this.#confirm.hidden = emailConfirmed || !this.#token;
