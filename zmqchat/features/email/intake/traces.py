@@ -17,8 +17,8 @@ from zmqchat.store.channels import contacts
 from zmqchat.store.db.bulk import RowChange, paced, scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import edits
-from zmqchat.store.models import ConversationTable, MessageEditTable, MessageTable, fetch_rows
+from zmqchat.store.messages import earlier_texts, edits
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
 from zmqchat.store.models.sent_mail import SentMailTable
@@ -145,8 +145,7 @@ def _withdraw(transactions: Transactions, customer: str, seqs: Iterable[int]) ->
                 MessageTable.update(msg=ERASED_TEXT).where(MessageTable.id == message).execute(
                     database
                 )
-                earlier = MessageEditTable.update(msg="", file_name=None)
-                earlier.where(MessageEditTable.message == message).execute(database)
+                earlier_texts.delete_texts(database, message)
 
 
 def _erase_answers(transactions: Transactions, customer: str, address: str) -> int:
