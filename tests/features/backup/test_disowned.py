@@ -10,9 +10,9 @@ from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.protocol.tokens import LinkAccess
 from zmqchat.store.cases import topics
-from zmqchat.store.messages import customer_profile, delivery_states, forgetting
+from zmqchat.store.messages import customer_profile, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult
-from zmqchat.store.outbound import answer_mails
+from zmqchat.store.outbound import answer_mails, former_addresses
 
 pytestmark = pytest.mark.long
 
@@ -41,7 +41,7 @@ def test_a_strangers_reading_stays_undone_and_a_corrected_chat_stays_read(db, ru
     asyncio.run(mail_answers())
     db.run("UPDATE conversation SET customer_read_seq = 2")
     shop.run("backup saved")
-    shop.call(forgetting.disown, "disowned", LinkAccess("a", 0))
+    shop.call(former_addresses.disown, "disowned", LinkAccess("a", 0))
     shop.call(customer_profile.update, "corrected", {"email": "ann.lee@home.example"})
     for _ in range(2):
         shop.restore()

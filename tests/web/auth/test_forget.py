@@ -19,7 +19,7 @@ from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.tokens import LinkAccess
 from zmqchat.store.accounts import accounts
-from zmqchat.store.messages import forgetting
+from zmqchat.store.outbound import former_addresses
 
 ENDED = (401, "unauthenticated")
 
@@ -106,5 +106,5 @@ async def test_a_stranger_cannot_remove_the_address_that_has_just_replaced_their
         ann, store = here["ann"], here.node.services.store
         for address in (TYPO, RIGHT):
             await set_address(here, ann, address)
-        await store.write(forgetting.disown, ann.user, LinkAccess("a", 0))
+        await store.write(former_addresses.disown, ann.user, LinkAccess("a", 0))
         assert [one["address"] for one in await read_address(here, ann.user)] == [RIGHT]

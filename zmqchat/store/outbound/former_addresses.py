@@ -4,19 +4,22 @@ They become ordinary chat answers, which `answer_mails` sends to the current add
 they would show the former address's subject, quote and copies to a new, maybe unverified one.
 """
 
-from typing import Any
+from typing import Any, NamedTuple
 
+from msgspec.structs import replace
 from peewee import JOIN, fn
 
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.protocol.tokens import LinkAccess
+from zmqchat.store.accounts import link_access
 from zmqchat.store.cases import case_history, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import delivery_states
+from zmqchat.store.messages import customer_profile, delivery_states, forgetting
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.models import (
     ConversationTable,
@@ -63,6 +66,39 @@ def _list_undelivered(database: Database, customer: str) -> list[tuple[Any, ...]
         ConversationTable.customer == customer, is_undelivered, event.target.is_null()
     )
     return fetch_rows(database, query.order_by(message.seq))
+
+
+class Disowned(NamedTuple):
+    """The effects of `disown`."""
+
+    removed: str  # the address that e-mails went to
+    remaining: str  # the one that they now go to
+    recorded: Recorded
+    read_seq: int  # the customer's read mark
+
+
+def disown(transactions: Transactions, customer: str, link: LinkAccess) -> Disowned | None:
+    """Apply *This isn't my conversation*: remove the address, its links and its reading.
+
+    Return None if the link's address has just been corrected.
+    """
+    database = transactions.database
+    with transactions.write() as now_ms:
+        lock_case(database, customer)
+        details, edits = customer_profile.lock(transactions, now_ms, customer)
+        if link_access.read(database, customer).covers(link):
+            return None
+        address, since_ms = details.preferred_email, edits.links_revoked_at
+        edits = replace(forgetting.end_links(edits, now_ms), email="", verified_email="")
+        edits = customer_profile.add_disowned(transactions, customer, edits, address)
+        details = replace(details, email="")
+        details = customer_profile.drop_disowned(transactions, customer, details, edits)
+        customer_profile.save(database, customer, details, edits)
+        link_access.end(transactions, now_ms, customer)
+        recorded = undo_reading(transactions, now_ms, customer, address, since_ms)
+        row = topics.find_conversation(database, customer)
+        read_seq = row.customer_read_seq if row else 0
+        return Disowned(address, details.preferred_email, recorded, read_seq)
 
 
 def undo_reading(

@@ -8,6 +8,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.messages import forgetting
+from zmqchat.store.outbound import former_addresses
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
@@ -62,7 +63,7 @@ class ForgetHandler(ApiHandler):
         link, services = self.caller.link, self.services
         if link is None:
             raise Refused(ErrorCode.FORBIDDEN, "notMine requires an identity from an e-mail's link")
-        disowned = await services.store.write(forgetting.disown, name, link)
+        disowned = await services.store.write(former_addresses.disown, name, link)
         services.chat.notify_account_changed()
         if disowned is not None:
             mailer = services.outbound.mailer
