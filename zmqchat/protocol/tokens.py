@@ -173,6 +173,7 @@ class Ticket(msgspec.Struct, frozen=True):
     sign_in: str = ""  # id of the originating sign-in
     link: LinkAccess | msgspec.UnsetType = msgspec.UNSET
     issued_at_ms: int = 0  # of the token with which the ticket was requested
+    sign_in_end_s: int | None = None
 
 
 class SiteClaims(RawAttributes, frozen=True, kw_only=True):

@@ -1,5 +1,7 @@
 """An agent with several devices: sign-in lifetimes, alert preferences, and looking."""
 
+import time
+
 import pytest
 
 from tests.support.accounts import (
@@ -7,6 +9,7 @@ from tests.support.accounts import (
     Person,
     address_for,
     ask,
+    bearer,
     connected,
     connected_at,
     cookie_of,
@@ -14,11 +17,14 @@ from tests.support.accounts import (
     error_of,
 )
 from tests.web.admin_requests import post
-from tests.web.world import error_to, world
+from tests.web.world import error_to, signed, world
 from zmqchat.features.privacy.purge import DAY_MS
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.tokens import Purpose
+from zmqchat.store.accounts import accounts, devices
 from zmqchat.store.notifications import alert_preferences
 from zmqchat.web.auth.device_label import device_label
+from zmqchat.web.auth.token_authentication import cookie_name
 
 ALERTS, DEVICE, DEVICES = "/api/me/alerts", "/api/me/device", "/api/me/devices"
 BAD = (400, "bad_argument")
@@ -63,6 +69,51 @@ async def test_installed_device_stays_signed_in(tmp_path, monkeypatch):
         now_ms += 2 * DAY_MS
         assert (await ask(here.url + DEVICES, phone)).code == 401
         assert (await ask(here.url + DEVICES, renewed)).code == 200
+
+
+async def sign_in_earlier(here, days_ago, hours_left):
+    """Return Anna with the cookie of an earlier sign-in, and whether she is asked for a new one."""
+    name = cookie_name(Purpose.COOKIE, secure=False)
+    account = await here.node.services.store.read(accounts.find, "anna")
+    now_s = int(time.time())
+    claims = {"sub": "anna", "role": "agent", "pv": account.password_version, "jti": str(days_ago)}
+    claims |= {"iat": now_s - int(days_ago * 86_400), "exp": now_s + hours_left * 3600}
+    cookie = {"Cookie": f"{name}={signed(here.tokens, Purpose.COOKIE, **claims)}"}
+    me = data_of(await ask(f"{here.url}/api/me", Person("anna", cookie)))
+    return Person("anna", cookie, me["xsrf"]), me.get("endsSoon", False)
+
+
+async def get_renewal(here, person):
+    client = await connected(here.url, person)
+    await client.close()
+    return bearer("anna", client.of(0)[0]["data"]["renewal"])
+
+
+async def test_nothing_is_renewed_beyond_90_days(tmp_path, monkeypatch):
+    async with world(tmp_path) as here:
+        services = here.node.services
+        phone, _ = await sign_in_earlier(here, 89.75, 1)
+        response = await post(here, phone, DEVICE, {"installed": True})
+        renewed = Person("anna", {"Cookie": cookie_of(await ask(f"{here.url}/api/me", phone))})
+        token = await get_renewal(here, await get_renewal(here, renewed))
+        start_ms = services.clock.now_ms()
+        for hours, status in ((5, 200), (7, 401)):
+            at_ms = start_ms + hours * 3600_000
+            monkeypatch.setattr(services.access.authenticator, "_now_ms", lambda at_ms=at_ms: at_ms)
+            for person in renewed, token:
+                assert (await ask(here.url + DEVICES, person)).code == status
+            assert (await ask(here.url + DEVICES, here["anna"])).code == 200
+            device = await services.store.read(devices.find, data_of(response)["id"], at_ms)
+            assert (device is not None) is (status == 200)
+
+
+async def test_the_last_week_is_reported_and_an_older_cookie_lasts_as_issued(tmp_path):
+    async with world(tmp_path) as here:
+        assert not (await sign_in_earlier(here, 82, 12))[1]
+        assert (await sign_in_earlier(here, 84, 12))[1]
+        old, ends_soon = await sign_in_earlier(here, 200, 48)
+        assert ends_soon
+        assert (await ask(here.url + DEVICES, await get_renewal(here, old))).code == 200
 
 
 async def test_removing_a_device_signs_out_only_that_device(tmp_path):

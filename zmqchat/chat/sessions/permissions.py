@@ -40,6 +40,7 @@ class Identity(NamedTuple):
     is_admin_by_scope: bool = False  # for this request only; see `ADMIN_SCOPES`
     link: LinkAccess | None = None  # set if the identity came from the link in an e-mail
     issued_at_ms: int = 0  # of its token; an erasure ends the earlier ones
+    sign_in_end_s: int | None = None  # no renewal extends the sign-in beyond this time
     is_returning: bool = False  # an erased site user who has not written since; see `returns`
 
     @property

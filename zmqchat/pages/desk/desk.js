@@ -1,7 +1,7 @@
 /** Entry point of the agent desk. */
 
 import { staySignedIn } from "../shell/agent.js";
-import { activateDevice } from "./status/device.js";
+import { activateDevice, showSignInEnd } from "./status/device.js";
 import { byId } from "../ui/dom.js";
 import { api, credentials, names } from "../chat/session.js";
 import { activateAppHeader } from "../shell/app-header.js";
@@ -71,7 +71,7 @@ activateAssist();
 activateCommands();
 const countWaiting = () => lists.queue.myWaiting.filter((name) => !lists.running.live.includes(name)).length + lists.myUnloadedCount;
 activateAppHeader(account, { chat, connection, countWaiting, getLeftChats });
-if (account) staySignedIn(account, credentials);
+if (account) staySignedIn(account, credentials, showSignInEnd);
 activateDevice(account);
 panes.followHistory((name) => {
   navigation.restoreList();

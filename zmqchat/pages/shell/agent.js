@@ -71,9 +71,9 @@ export async function requireSignIn() {
  * Send the new cookie's token to the other tabs, and leave when one of them has another user.
  * @param {Account} account
  */
-function announceSignIn({ user, xsrf }) {
+function announceSignIn({ user, xsrf, endsSoon }) {
   const tabs = openBroadcast(SIGNED_IN);
-  tabs?.postMessage({ user, xsrf });
+  tabs?.postMessage({ user, xsrf, endsSoon });
   tabs?.addEventListener("message", ({ data }) => {
     if (data.user === user) return;
     allowUnload(); // the other user must not be asked whether to stay on this page
@@ -86,15 +86,20 @@ function announceSignIn({ user, xsrf }) {
  * new XSRF token that another tab broadcasts after signing in again.
  * @param {Account} account
  * @param {import("../client/credentials.js").Credentials} credentials
+ * @param {(endsSoon: boolean) => void} [showEnd] learns whether the sign-in ends within a week
  */
-export function staySignedIn({ user }, credentials) {
+export function staySignedIn({ user, endsSoon }, credentials, showEnd = () => {}) {
+  showEnd(Boolean(endsSoon));
   openBroadcast(SIGNED_IN)?.addEventListener("message", ({ data }) => {
-    if (data.user === user) credentials.useCookie(data.xsrf);
+    if (data.user !== user) return;
+    credentials.useCookie(data.xsrf);
+    showEnd(Boolean(data.endsSoon));
   });
   setInterval(async () => {
     try {
       const current = await currentAccount();
       credentials.useCookie(current.xsrf);
+      showEnd(Boolean(current.endsSoon));
     } catch (error) {
       rethrowUnexpected(error);
       if (error instanceof Refused) await leavePage();

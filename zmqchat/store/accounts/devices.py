@@ -67,6 +67,7 @@ class DeviceUpdate(NamedTuple):
     installed: bool = False
     language: str = ""
     subscription: PushSubscription | None = None
+    end_s: int | None = None  # the device's lifetime is not extended beyond this time
 
     def apply(self, device: Device) -> Device:
         return device._replace(
@@ -117,7 +118,7 @@ def record_use(
         if update.subscription is not None:
             # The subscription may still be stored with this browser's previous sign-in.
             _unsubscribe(database, DeviceTable.endpoint == update.subscription.endpoint)
-        values = _to_columns(update.apply(signed_in_devices[0]), now_ms)
+        values = _to_columns(update.apply(signed_in_devices[0]), now_ms, update.end_s)
         DeviceTable.update(values).where(matches_sign_in).execute(database)
         return _read(database, matches_sign_in)[0]
 
@@ -141,15 +142,16 @@ def _make_room(database: Database, now_ms: int, user: str) -> None:
         revoke(database, now_ms, device.sign_in)
 
 
-def _to_columns(device: Device, now_ms: int) -> dict[str, Any]:
+def _to_columns(device: Device, now_ms: int, end_s: int | None) -> dict[str, Any]:
     subscription = device.subscription
     ttl_ms = LONG_TTL_MS if device.is_installed or subscription else SHORT_TTL_MS
+    expiry_ms = now_ms + ttl_ms if end_s is None else min(now_ms + ttl_ms, end_s * 1000)
     return {
         "label": device.label,
         "language": device.language,
         "is_installed": device.is_installed,
         "used_at": now_ms,
-        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # never shortens the lifetime
+        "expires_at": max(device.expires_at_ms, expiry_ms),  # never shortens the lifetime
         **(subscription._asdict() if subscription else {}),
     }
 

@@ -1,7 +1,7 @@
 """Limits the lifetime of sign-ins that lack a required second factor or bypass single sign-on.
 
 A *sign-in* is a browser's login session. The affected sign-ins were created before the requirement
-was enabled, or through a one-time link. All other sign-ins are renewed indefinitely.
+was enabled, or through a one-time link. All other sign-ins are renewed for up to 90 days.
 """
 
 from collections.abc import Mapping

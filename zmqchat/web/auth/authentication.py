@@ -21,6 +21,8 @@ from zmqchat.store.db.records import NodeRecord
 RENEWAL_TTL_S = 12 * 3600
 COOKIE_TTL_S = SHORT_TTL_MS // 1000
 DEVICE_TTL_S = 365 * 24 * 3600
+MAX_SIGN_IN_S = 90 * 24 * 3600  # no cookie or renewal token is extended beyond this
+SIGN_IN_WARNING_S = 7 * 24 * 3600  # the desk asks for a new sign-in this long before its end
 
 
 class AccountRefused(Refused):

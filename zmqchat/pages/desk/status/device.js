@@ -4,6 +4,7 @@
  */
 
 import { currentLanguage, t, watchLanguage } from "../../ui/i18n.js";
+import { goToSignIn } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
 import { enable, refresh } from "../../net/push.js";
 import { rethrowUnexpected } from "../../client/rest.js";
@@ -57,6 +58,12 @@ export function activateDevice(account) {
   standalone.addEventListener("change", update); // installing moves this page to the app's window
   update();
   if (account && !account.auditor) activatePause();
+}
+
+/** @param {boolean} endsSoon whether to ask for a new sign-in, without which the alerts end */
+export function showSignInEnd(endsSoon) {
+  byId("sign-in-ends", HTMLElement).hidden = !endsSoon;
+  byId("sign-in-again", HTMLElement).onclick = () => goToSignIn("");
 }
 
 /** @param {string} state */

@@ -72,6 +72,7 @@ class SignedIn(msgspec.Struct, rename="camel"):
     teams: list[str]  # team ids
     leads: list[str]  # the teams that this account leads
     sso: bool  # the account is linked to the identity provider
+    ends_soon: bool | msgspec.UnsetType = msgspec.UNSET  # the sign-in ends within a week
 
 
 class NewIdentity(msgspec.Struct, rename="camel", omit_defaults=True):
@@ -124,7 +125,7 @@ class AuthHandler(ApiHandler):
             identity.user,
             identity.sign_in,
             identity.password_version,
-            update._replace(label=label),
+            update._replace(label=label, end_s=identity.sign_in_end_s),
         )
         self.renew_cookie(device.sign_in, (device.expires_at_ms - device.used_at_ms) // 1000)
         return device
@@ -168,6 +169,7 @@ class AuthHandler(ApiHandler):
                 teams,
                 leads,
                 identity.is_sso_linked,
+                self.sign_ins.authenticator.ends_soon(identity) or msgspec.UNSET,
             )
         )
 
@@ -240,7 +242,7 @@ class MeHandler(AuthHandler):
         urgency=Urgency.ACTION,
     )
     async def get(self) -> None:
-        """A cookie that is more than six hours old is renewed."""
+        """A cookie that is more than six hours old is renewed, up to 90 days after the sign-in."""
         authenticator, identity = self.sign_ins.authenticator, self.caller
         if not identity.user:
             raise Refused(ErrorCode.FORBIDDEN, "a report token has no account")
