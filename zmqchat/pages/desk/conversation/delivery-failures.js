@@ -14,6 +14,7 @@ import { t } from "../../ui/i18n.js";
 const REASONS = Object.freeze({
   no_such_address: "delivery.no_such_address",
   no_recipient: "delivery.no_recipient",
+  wrong_recipient: "delivery.wrong_recipient",
   mailbox_full: "delivery.mailbox_full",
   unavailable: "delivery.unavailable",
   channel_off: "delivery.channel_off",
