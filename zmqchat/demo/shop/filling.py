@@ -128,7 +128,8 @@ class Shop:
 
 async def _confirm_address(api: ShopApi, confirmation: Awaitable[str]) -> None:
     try:
-        token = await asyncio.wait_for(confirmation, _CONFIRMATION_TIMEOUT_S)
+        async with asyncio.timeout(_CONFIRMATION_TIMEOUT_S):
+            token = await confirmation
     except TimeoutError:
         raise StartError("cannot fill the demo's shop: the admin got no e-mail") from None
     await api.post("profile/email/confirm", token=token)
