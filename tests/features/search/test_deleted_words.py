@@ -10,7 +10,7 @@ from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import customer_requests, privacy
+from zmqchat.features.privacy import customer_requests, privacy, server_logs
 from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import edits
@@ -62,6 +62,18 @@ async def test_withdrawn_words_leave_a_backup_at_once_and_the_files_by_a_task(tm
         await merge(node)
         assert await read_pieces(tmp_path) == []
         assert await texts(node.services.store, "tent") == ["Where is my tent?"]
+
+
+async def test_a_damaged_index_prevents_neither_a_backup_nor_an_erasure(tmp_path):
+    db = TempSqlite(tmp_path)
+    async with opened(db) as store:
+        await write_and_edit(store)
+        await store.write(edits.change, "ann", 1, "ann", None)
+    db.run("DELETE FROM search_index_data WHERE id > 10")  # all pages of words
+    backup.save(db.url, tmp_path / "saved")
+    assert backup.verify(tmp_path / "saved")[1] == []
+    with open_database(db.url) as transactions:
+        assert "may keep erased text" in server_logs.empty_sqlite_log(transactions.database)
 
 
 async def test_the_upgrade_removes_the_words_of_earlier_erasures(tmp_path):

@@ -110,6 +110,18 @@ async def test_an_erased_user_is_routed_when_her_fields_arrive(tmp_path, source)
         await desk.close()
 
 
+async def test_late_fields_route_only_once(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await configure(here, "team/sales", fields=["Plan = Enterprise"])
+        await configure(here, "team/support", fields=["Plan = Free"])
+        name = await come_back(here, "1")
+        for details in (ENTERPRISE, {"fields": {"Plan": "Free"}}):
+            await call(here, "root", f"/api/customers/{name}", details)
+            assert (
+                await here.node.services.store.read(case_entries.read_case, name)
+            ).team == "sales"
+
+
 async def test_late_fields_overrule_neither_the_staff_nor_the_customer(tmp_path):
     async with two_teams(tmp_path) as here:
         await configure(here, "team/sales", fields=["Plan = Enterprise"])

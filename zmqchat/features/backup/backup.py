@@ -17,6 +17,8 @@ import sqlite3
 from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 
+import peewee
+
 from zmqchat import __version__
 from zmqchat.errors import StartError
 from zmqchat.features.backup import carryover
@@ -120,7 +122,10 @@ def _finish_index_merge(file: Path) -> None:
     copy = SqliteDialect(str(file))
     database = copy.database(for_writing=True, no_timeout=True)
     with as_start_error(copy), bulk_mode(database):
-        sqlite_index_merge.finish(database, pause=lambda _: None)
+        try:
+            sqlite_index_merge.finish(database, pause=lambda _: None)
+        except peewee.DatabaseError:  # a damaged index must not prevent the backup of the messages
+            database.execute_sql("INSERT INTO search_index (search_index) VALUES ('rebuild')")
 
 
 def _delete_database(file: Path) -> None:

@@ -39,6 +39,6 @@ def _merge_index(database: Database) -> str:
     try:
         with bulk_mode(database):
             sqlite_index_merge.finish(database)
-    except peewee.OperationalError as error:  # such as a full disk
+    except peewee.DatabaseError as error:  # such as a full disk, or a damaged index
         return error_text(error)
     return ""

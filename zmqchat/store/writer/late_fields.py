@@ -22,7 +22,10 @@ def route(transactions: Transactions, router: Router, customer: str) -> cases.Ca
     with transactions.write() as now_ms:
         lock_case(database, customer)
         row = topics.find_conversation(database, customer)
-        if row is None or row.team_source == TeamSource.CHOICE or _has_staff_acted(database, row):
+        if row is None or _has_staff_acted(database, row):
+            return None
+        # Her fields route her only once. A team without a stored source may be her choice.
+        if row.team_source != TeamSource.RULE and (row.team_source or row.team):
             return None
         team = router.match_fields(customer_fields.read(database, [customer]).get(customer))
         if team is None or team == row.team:
