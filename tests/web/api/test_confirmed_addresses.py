@@ -133,6 +133,15 @@ async def test_a_confirmation_holds_only_for_its_address(tmp_path, monkeypatch):
         assert [mail["To"] for mail in await team.run_job()] == [TYPO]
 
 
+async def test_the_address_of_a_first_password_gets_its_link_at_once(tmp_path, monkeypatch):
+    async with running_team(tmp_path, monkeypatch) as team:
+        await team.set_address(TYPO)
+        await team.next_token(TYPO)  # so no run of the job is pending
+        first = {"password": PASSWORD, "displayName": "Olga", "email": RIGHT}
+        await team.admin.call("/api/me", first)
+        await team.next_token(RIGHT)
+
+
 async def test_the_link_is_sent_once_mail_works(tmp_path, monkeypatch):
     async with running_team(tmp_path, monkeypatch, has_mail=False) as team:
         assert not (await team.set_address(RIGHT))["canSendMail"]

@@ -277,6 +277,7 @@ class MeHandler(AuthHandler):
         identity = await self.sign_ins.set_first_password(
             self.caller, body.password, body.display_name, body.email, self.request
         )
+        self.services.outbound.confirmation_links.task.run_soon()
         await self.complete_sign_in(identity)
 
 
