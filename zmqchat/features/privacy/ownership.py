@@ -92,6 +92,8 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
         owners = [one for one in chats if current in _list_owned(database, one)]
         if current != address:
             former = _list_former_owners(database, current) - included.union(owners)
+            if former:  # her own earlier chat is no other owner
+                former -= graph.find_members(database, *names, *found.proven)
             has_doubt = bool(former) or _is_unlinked(database, mails, owners)
             if included.isdisjoint(mails):
                 if has_doubt or not included.issuperset(owners) or _was_shared(database, current):

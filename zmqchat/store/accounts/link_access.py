@@ -13,6 +13,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import EndedAccess
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.models import ConversationTable
 
 ID_BYTES = 8
 ENDED = "access has ended: the chat was forgotten, or its e-mail address has changed"
@@ -28,7 +29,9 @@ def make(database: Database, customer: str) -> LinkAccess:
 
     Call this before checking the link, so that a concurrent `end` stops one of the two.
     """
-    return LinkAccess(secrets.token_hex(ID_BYTES), read(database, customer).at_ms)
+    table = ConversationTable
+    seq = table.select(table.last_seq).where(table.customer == customer).scalar(database)
+    return LinkAccess(secrets.token_hex(ID_BYTES), read(database, customer).at_ms, seq or 0)
 
 
 def end(

@@ -95,19 +95,25 @@ def disown(transactions: Transactions, customer: str, link: LinkAccess) -> Disow
         details = customer_profile.drop_disowned(transactions, customer, details, edits)
         customer_profile.save(database, customer, details, edits)
         link_access.end(transactions, now_ms, customer)
-        recorded = undo_reading(transactions, now_ms, customer, address, since_ms)
+        recorded = undo_reading(transactions, now_ms, customer, address, since_ms, link.seq)
         row = topics.find_conversation(database, customer)
         read_seq = row.customer_read_seq if row else 0
         return Disowned(address, details.preferred_email, recorded, read_seq)
 
 
 def undo_reading(
-    transactions: Transactions, now_ms: int, customer: str, address: str, since_ms: int
+    transactions: Transactions,
+    now_ms: int,
+    customer: str,
+    address: str,
+    since_ms: int,
+    opened_seq: int = 0,
 ) -> Recorded:
     """Fail what a stranger was e-mailed since the customer's last chat message, and mark it unread.
 
     The answers after those fail too: his link has shown them, and no e-mail follows a read answer.
     Call this in the transaction that has removed the address, which the chat had from ``since_ms``.
+    He opened the link after the message ``opened_seq``, so he may have written or read later ones.
     """
     database, message = transactions.database, MessageTable
     lock_case(database, customer)
@@ -116,10 +122,14 @@ def undo_reading(
     in_conversation, is_own = message.conversation == row.id, message.author == customer
     by_mail = fn.COALESCE(message.client_id, "").startswith(f"{EMAIL_CHANNEL}:")
     written = message.select(fn.MAX(message.seq)).where(in_conversation, is_own, ~by_mail)
+    if opened_seq:
+        written = written.where(message.seq <= opened_seq)
     recipient = answer_mails.hash_recipient(transactions.erased_names.hash_name, customer, address)
     first_seq = answer_mails.find_first_mailed(
         database, customer, recipient, since_ms, after_seq=written.scalar(database) or 0
     )
+    if first_seq is None and 0 < opened_seq < row.customer_read_seq:
+        first_seq = opened_seq + 1
     if first_seq is None:
         return Recorded()
     unread = ConversationTable.update(customer_read_seq=min(row.customer_read_seq, first_seq - 1))

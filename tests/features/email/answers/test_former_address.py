@@ -20,6 +20,7 @@ from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.channels import rating_tokens
 from zmqchat.store.messages import customer_profile, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult
+from zmqchat.store.outbound import answer_mails
 
 pytestmark = pytest.mark.long
 
@@ -180,6 +181,28 @@ async def test_a_strangers_reading_is_undone(mailed_chat, has_replied):
         await shop.await_states("sent", "sent")
         if not has_replied:  # otherwise a question follows the first answer that was sent again
             assert not await shop.is_waiting()
+
+
+async def test_a_strangers_message_does_not_count_as_hers(mailed_chat):
+    async with mailed_chat() as shop:
+        stranger = await open_link(shop)
+        await read_up_to(shop, stranger, 2)
+        data_of(await post(f"{shop.url}/api/messages", stranger, {"msg": "Wrong person"}))
+        await disown(shop, stranger)
+        assert await read_mark(shop) == 1
+        await shop.await_states("failed wrong_recipient")
+
+
+async def test_an_answer_that_the_stranger_read_before_its_e_mail_fails(mailed_chat, monkeypatch):
+    async with mailed_chat() as shop:
+        await read_up_to(shop, shop.here["ann"], 2)
+        await shop.call("/api/messages", {"msg": "When?"}, "ann")
+        monkeypatch.setattr(answer_mails, "find_pending", lambda *_: set())  # none is due yet
+        stranger = await open_link(shop)
+        await shop.answer("By Friday.")
+        await read_up_to(shop, stranger, 4)
+        await disown(shop, stranger)
+        assert (await read_mark(shop), await shop.is_waiting()) == (3, True)
 
 
 async def test_what_she_has_answered_in_the_chat_stays_read(mailed_chat):
