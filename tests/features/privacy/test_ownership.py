@@ -227,6 +227,16 @@ async def test_replies_in_a_former_owners_chat_keep_an_address_shared(tmp_path):
         assert "My stove leaks" in await shop.texts("shop:43")
 
 
+async def test_her_own_linked_chat_is_no_former_owner(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        people = await add_owner(shop, "shop:43")
+        await shop.reply(await shop.sent_key("shop:43"), "My stove leaks", **verified(ANN))
+        await people.verify_by_site("shop:43", TOM)
+        await add_owner(shop, "shop:42")
+        await people.decide("shop:42", "link", "shop:43")
+        assert (await shop.store.read(ownership.find, ["shop:42"])).addresses == [ANN]
+
+
 @pytest.mark.parametrize("doubt", ["shared", "unlinked"])
 async def test_a_doubt_outlasts_the_erased_account(tmp_path, doubt):
     async with open_shop(tmp_path) as shop:
