@@ -12,7 +12,7 @@
 
 import { bindPageTo, goToSignIn, restoreList, signOut, currentAccount } from "../net/account.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
-import { confirmWhenRestored } from "../net/restored-page.js";
+import { confirmWhenRestored } from "../chat/restored-page.js";
 import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
