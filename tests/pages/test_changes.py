@@ -23,6 +23,7 @@ TRANSPORT = {
     "client/refusal-detector.js",
     "client/rest.js",
     "net/account.js",
+    "customer/this-browser.js",  # sets and reads the cookies of the node that served the page
     "net/api.js",
     "net/changes.js",
     "net/own-node.js",

@@ -1,6 +1,7 @@
 """Memberships, auditors and read log entries in the database."""
 
 from tests.features.privacy.persons import erase, exported, left
+from tests.support.accounts import set_confirmed_email
 from zmqchat.config.sections.data import Masking
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, profiles, teams
@@ -12,6 +13,7 @@ def test_auditor_is_never_active_but_can_reset_the_password(db):
         database = transactions.database
         accounts.add_user(transactions, "Ida", role=Role.AGENT, password=None, auditor=True)
         accounts.set_first_password(transactions, "Ida", "hash", "Ida", "ida@shop.example")
+        set_confirmed_email(transactions, "Ida", "ida@shop.example")
         teams.set_member(transactions, "sales", "Ida", lead=True)
         accounts.disable_user(transactions, "Ida")
         assert not profiles.find_for_reset(database, "Ida")
