@@ -264,7 +264,9 @@ def test_a_failed_answer_can_be_retried_or_withdrawn(windows, staff, mailbox):
     assert retry.value.request.post_data_json == {"again": True, "seqs": [2]}
 
 
-def test_a_chat_switches_between_its_channels(windows, staff, mail_servers):
+def test_a_chat_switches_between_its_channels(windows, start_cluster, mail_servers):
+    mailboxes = [mail_servers.account("support").settings(**PER_SENDER)]
+    staff = start_cluster(mailboxes=mailboxes, mail={"after_s": 3600})  # no unread answer is mailed
     inbox = mail_servers.account("vera")
     vera = windows.peers.customer(staff.urls[0], "Vera", "Hello")
     with staff.transactions() as transactions:  # as after her reply to a letter

@@ -20,6 +20,7 @@ from zmqchat.features.email.letters import drafting
 from zmqchat.features.email.letters.content import LetterContent
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
+from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects import dialect_from_url, galera, mysql
@@ -166,7 +167,7 @@ async def test_queued_answers_keep_their_order_and_are_claimed_once(urls, name):
             earlier = overtake(slow, fast.write(queue_event, name))
             row = await slow.write(queue_event, name)
             assert earlier[0] < row
-        answers = [SimpleNamespace(row=row, message=stored.message)]
+        answers = [SimpleNamespace(row=row, message=stored.message, route=ReplyRoute())]
         other = overtake(first, second.write(channel_answers.claim, answers, "n2"))
         assert not await first.write(channel_answers.claim, answers, "n1")
         assert other == [True]
