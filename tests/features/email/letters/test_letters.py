@@ -34,6 +34,7 @@ from zmqchat.store.models import (
     FileTable,
     MessageTable,
     ScheduledMessageTable,
+    SsoNonceTable,
     UserTable,
     fetch_rows,
     tables,
@@ -523,7 +524,9 @@ async def test_a_bounce_fails_only_its_own_attempt_of_a_letter(tmp_path, mail_se
         await shop.await_states("failed no_such_address")
 
 
-async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path):
+@pytest.mark.parametrize("is_recorded", [True, False])
+async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path, is_recorded):
+    """Without a record of the undo, as after a lost database, the letter may have been sent."""
     saved = tmp_path / "chat.backup"
     async with open_shop(tmp_path) as shop:
         config = shop.services.settings.file_config
@@ -531,6 +534,8 @@ async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path):
         await write(shop, conversation=name)
         await asyncio.to_thread(backup.save, config.database, saved)
         assert (await act(shop, "cancel")).code == 200
+        if not is_recorded:
+            await shop.store.write(lambda one: SsoNonceTable.delete().execute(one.database))
     await asyncio.to_thread(backup.restore, config.database, DATA, saved, desk=DESK)
     settings = {key: getattr(config, key) for key in ("database", "auth", "mailboxes", "teams")}
     async with one_node(tmp_path, **settings) as node:
@@ -539,5 +544,6 @@ async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path):
         await services.chat.scheduled.recheck._work()
         assert not await store.read(fetch_rows, ScheduledMessageTable.select())
         assert not await store.read(scheduled.find_delivered, "anna", "a")
-        (item,) = await store.read(bell.list_items, services.settings.teams.viewer_for("anna"))
-        assert (item.conversation, item.reason) == (name, "maybe_sent")
+        items = await store.read(bell.list_items, services.settings.teams.viewer_for("anna"))
+        expected = [] if is_recorded else [(name, "maybe_sent")]
+        assert [(item.conversation, item.reason) for item in items] == expected
