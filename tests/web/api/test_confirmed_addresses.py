@@ -9,7 +9,7 @@ import pytest
 from tests.outbound import smtp_server
 from tests.settings.admin import admin_node
 from tests.support.accounts import PASSWORD, Person, ask, data_of, error_of, sign_in
-from tests.support.client import until
+from tests.support.client import eventually, until
 from zmqchat.config import Mail
 from zmqchat.features.alerts.job import list_contacts
 from zmqchat.features.alerts.problems.recipients import list_recipients
@@ -160,12 +160,19 @@ async def test_the_link_is_sent_once_mail_works(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("refusal", "is_repeated"), [("550 no such user", False), ("550 relay not permitted", True)]
 )
-async def test_only_an_unknown_address_is_given_up(tmp_path, monkeypatch, refusal, is_repeated):
+async def test_only_an_unknown_address_is_given_up(
+    tmp_path, monkeypatch, caplog, refusal, is_repeated
+):
     async with running_team(tmp_path, monkeypatch) as team:
         team.server.refusal_of_recipient = refusal
         await team.set_address(TYPO)
         await team.run_job()
-        assert bool(await team.store.read(confirmations.list_due)) == is_repeated
+
+        async def read_outcome():  # the run that the change woke may still be sending
+            is_due = bool(await team.store.read(confirmations.list_due))
+            return f"maya, {'will retry' if is_repeated else 'giving up'}" in caplog.text, is_due
+
+        await eventually(read_outcome, (True, is_repeated))
 
 
 async def test_one_node_sends_the_link_and_its_owner_can_ask_again(tmp_path, monkeypatch):
