@@ -222,7 +222,7 @@ def apply(
         _repeat_account_changes(transactions, read, people, changes)
         _repeat_customer_changes(transactions, read, people, changes)
         cancellations.repeat(transactions, read("nonces"), changes)
-    letters.end_drafts(transactions, read("ended_drafts"))  # a cancelled letter is a draft by now
+    letters.end_drafts(transactions, read("ended_drafts"))  # a cancelled letter has become a draft
     return CarriedOver(erased, changes, read_gaps(read), since_ms)
 
 

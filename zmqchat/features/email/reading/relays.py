@@ -127,7 +127,7 @@ def find_own_group(mail: Part, groups: OwnGroups) -> str:
 
 
 def may_be_signed_by_group(mail: Part) -> bool:
-    """Whether From is in the domain of the shop's group, which passes DMARC for whoever posts."""
+    """Whether From is in the domain of the shop's group, which passes DMARC for any sender."""
     return bool(mail.own_group) and _share_domain(read_address(mail.get("from")), mail.own_group)
 
 
