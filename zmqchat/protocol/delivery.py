@@ -38,6 +38,7 @@ class FailureReason(enum.StrEnum):
     WINDOW_CLOSED = "window_closed"  # the customer's last message is too old
     QUOTA_USED = "quota_used"  # the customer must write again first
     BLOCKED = "blocked"  # the customer has blocked the shop
+    UNSUBSCRIBED = "unsubscribed"  # from notices, or by a spam complaint, while this one waited
     AUTOMATIC_OFF = "automatic_off"  # the channel sends no automatic messages
     WITHDRAWN = "withdrawn"  # by its author, before it was sent
 

@@ -84,6 +84,7 @@ PROGRAM_LIFETIME_S = 100 * 365 * 24 * 3600  # in effect, valid until revoked
 COMMAND_LIFETIME_S = 60
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 RATING_ROLE = "rating"  # marks a rating token for readers that cannot verify it
+NOTICES_ROLE = "notices"  # likewise, for a token that unsubscribes from notices
 
 ALGORITHM = "HS256"
 _HEADER = base64.urlsafe_b64encode(b'{"alg":"HS256","typ":"JWT"}') + b"."  # needs no padding
@@ -119,6 +120,7 @@ class Purpose(enum.StrEnum):
     FACTOR_SETUP = "factor setup"  # to add a factor while signed in
     PASSKEY = "passkey"  # to sign in with a passkey only
     UNSUBSCRIBE = "mail stop"  # to unsubscribe the e-mail address identified by `jti`
+    UNSUBSCRIBE_NOTICES = "notice stop"  # to stop notices to the e-mail address hashed in `sub`
     UNSUBSCRIBE_ALERTS = "alert mail stop"  # to turn off an agent's alert e-mails
 
 

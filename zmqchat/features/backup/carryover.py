@@ -116,6 +116,7 @@ _OPTIONAL: dict[str, dict[CarryOverGap, _Reader]] = {
     "addresses": {CarryOverGap.MAIL_LINKS: customers.read_addresses},
     "link_access": {CarryOverGap.MAIL_LINKS: customers.read_ended_link_access},
     "unsubscribed": {CarryOverGap.CONSENTS: customers.read_unsubscribed},
+    "notice_obstacles": {CarryOverGap.CONSENTS: customers.read_notice_obstacles},
     "shop_blocks": {CarryOverGap.CONSENTS: customers.read_shop_blocks},
     "separations": {CarryOverGap.PERSON_LINKS: customers.read_separations},
     "edited_messages": {CarryOverGap.EDITS: texts.read_edited},
@@ -268,6 +269,7 @@ def _repeat_customer_changes(
         changes.correct_addresses(people.unseal(read("addresses"), tuple[Details, Edits]))
         changes.end_link_access(people.unseal(read("link_access"), EndedAccess))
         changes.unsubscribe(read("unsubscribed"))
+        changes.stop_notices(read("notice_obstacles"))
         changes.block_shop(people.unseal(read("shop_blocks"), int))
         changes.separate(people.unseal(read("separations"), str))
         edited = people.unseal(read("edited_messages"), texts.LaterText)

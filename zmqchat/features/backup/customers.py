@@ -18,8 +18,9 @@ from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import CustomerDetailsTable, SettingTable, UserTable
 from zmqchat.store.models.channels import ChannelAddressTable
+from zmqchat.store.models.notices import NoticeObstacleTable
 from zmqchat.store.models.persons import PersonLinkTable
-from zmqchat.store.outbound import former_addresses
+from zmqchat.store.outbound import former_addresses, notice_addresses
 
 _UNSUBSCRIBED_PREFIX = "no_mail_"  # see `customer_profile.address_key`
 _LINKED, _SEPARATE = ("linked", "proven"), "separate"  # see `PairState`
@@ -60,6 +61,10 @@ def read_ended_link_access(replaced: Database) -> Iterator[Row]:
 def read_unsubscribed(replaced: Database) -> Iterator[Row]:
     key = SettingTable.key
     return read_rows(replaced, key, where=key.startswith(_UNSUBSCRIBED_PREFIX))
+
+
+def read_notice_obstacles(replaced: Database) -> Iterator[Row]:
+    return read_rows(replaced, NoticeObstacleTable.address_hash, NoticeObstacleTable.reason)
 
 
 def read_shop_blocks(replaced: Database) -> Iterator[Row]:
@@ -150,6 +155,11 @@ class CustomerChanges:
             if not customer_profile.is_unsubscribed(self._database, key):
                 key_values.put(self._database, key, "")
                 self._result.kept.append("unsubscribed: an e-mail address")  # only a hash is known
+
+    def stop_notices(self, obstacles: Iterable[Row]) -> None:
+        for address_hash, reason in obstacles:
+            if notice_addresses.add_hash(self._database, address_hash, reason):
+                self._result.kept.append(f"no notices to an e-mail address: {reason}")
 
     def block_shop(self, later: Iterable[tuple[str, int]]) -> None:
         table = ChannelAddressTable

@@ -21,6 +21,7 @@ from zmqchat.store.declarations import ColumnSpec, Dataset, Record, same_names
 from zmqchat.store.messages.customer_profile import is_address_unsubscribed
 from zmqchat.store.models import ConversationTable, Table, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
+from zmqchat.store.outbound import notice_addresses
 
 
 def _add_unsubscribed(database: Database, records: Iterable[Record]) -> None:
@@ -32,6 +33,15 @@ def _add_unsubscribed(database: Database, records: Iterable[Record]) -> None:
             for one in addresses
             if is_address_unsubscribed(database, hash_name, one.address)
         ]
+        known = [one.address for one in addresses]
+        record["noticeObstacles"] = notice_addresses.list_recorded(database, hash_name, known)
+
+
+def _add_notice_obstacles(database: Database, records: Iterable[Record]) -> None:
+    page, hash_name = list(records), ErasedNames.read(database).hash_name
+    found = notice_addresses.list_recorded(database, hash_name, [one["address"] for one in page])
+    for record in page:
+        record["noticeObstacles"] = found.get(record["address"], [])
 
 
 def _omit_unset_marks(_: Database, records: Iterable[Record]) -> None:
@@ -107,6 +117,7 @@ DATASETS = (
             **same_names("customer", "channel", "address", "handle", "thread", "subject", "via"),
             "verified": ("is_verified", bool),
         },
+        complete=_add_notice_obstacles,
     ),
     Dataset(
         "messages",

@@ -4,7 +4,14 @@ docs/operators/privacy.md lists the copies of texts and names, and
 tests/features/privacy/test_copies.py searches the whole database for them.
 """
 
-from zmqchat.features.privacy import account_data, case_data, channel_data, log_data, message_data
+from zmqchat.features.privacy import (
+    account_data,
+    case_data,
+    channel_data,
+    log_data,
+    message_data,
+    notice_data,
+)
 from zmqchat.store.models import DeliveryStateTable, MessageEditTable, MessageTable
 
 PERSONAL_DATA = (
@@ -29,6 +36,8 @@ PERSONAL_DATA = (
     case_data.WAIT,
     case_data.TOPIC,
     case_data.CASE_ENTRY,
+    notice_data.OBSTACLE,
+    notice_data.CLAIM,
     channel_data.ROUTE,
     case_data.CONVERSATION,
     channel_data.ADDRESS,
@@ -46,6 +55,7 @@ PURGE_RULES = (
     case_data.OLD_WAIT_MARKS,
     case_data.OLD_EVENTS,
     case_data.OLD_NOTIFICATIONS,
+    notice_data.OLD_CLAIMS,
     log_data.OLD_AUDIT_ENTRIES,
     account_data.OLD_DETAILS,
     account_data.OLD_ACCOUNTS,

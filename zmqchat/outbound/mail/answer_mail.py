@@ -11,7 +11,7 @@ import html
 import itertools
 import mimetypes
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from email.message import EmailMessage
 from typing import NamedTuple
 
@@ -75,6 +75,14 @@ class ChatLinks(NamedTuple):
     one_click_unsubscribe: str  # for mail clients, which send a POST
 
 
+class MailedNotices(NamedTuple):
+    """The notices among an e-mail's answers, and the links that stop only notices."""
+
+    seqs: Collection[int]
+    unsubscribe: str
+    one_click_unsubscribe: str
+
+
 class QuotedText(msgspec.Struct, frozen=True):
     """An earlier text, below the signature."""
 
@@ -97,6 +105,7 @@ class AnswerContent(NamedTuple):
     signs: bool = True  # with `written`: whether the signature is added
     rating_link: str = ""  # for the thumbs of a reply
     rating_translator: Translator | None = None  # if their language is not that of the mail
+    notices: MailedNotices | None = None
 
     def list_attached(self) -> list[tuple[File, bytes]]:
         files = (answer.file for answer in self.answers if answer.file)
@@ -132,9 +141,13 @@ def build_answer_email(
         name = one_line(t("answer_mail.from", agent=agent, name=shop))
     subject = subject or _default_subject(t, shop, is_notice=_is_notice(content, links))
     mail = new_mail(name, sender, to, subject_prefix + subject, message_id)
-    if links:
-        offer_unsubscribe(mail, links.one_click_unsubscribe)
-    blocks = list(_Writer(content, t, branding, links).write())
+    notices = content.notices
+    if links and notices and all(answer.seq in notices.seqs for answer in content.answers):
+        links, notices = ChatLinks(links.open, *notices[1:]), None
+    if stop := links or notices:
+        offer_unsubscribe(mail, stop.one_click_unsubscribe)
+    writer = _Writer(content, t, branding, links)
+    blocks = [*writer.write(), *([writer.offer_stop(notices)] if notices else [])]
     mail.set_content("\n\n".join(block.text for block in blocks) + "\n")
     markup = "\n".join(block.html for block in blocks)
     page = _HTML.format(language=t.language, direction=t.direction, blocks=markup)
@@ -316,6 +329,11 @@ class _Writer:
         yield _paragraph([_join(chat, " ", " ")])
         private = self._line(t("answer_mail.private"))
         yield _paragraph([private, _join(stop, " ", " ")], _SMALL_STYLE)
+
+    def offer_stop(self, notices: MailedNotices) -> _Block:
+        link = self._link(self._t("mail.stop"), notices.unsubscribe, _PLAIN_LINK_STYLE)
+        question = self._line(self._t("mail.notices_intro"))
+        return _paragraph([_join([question, link], " ", " ")], _SMALL_STYLE)
 
     def _quote(self, quoted: QuotedText) -> _Block:
         side = "right" if self._t.direction == "rtl" else "left"

@@ -221,9 +221,12 @@ def is_unsubscribed(database: Database, key: str) -> bool:
     return key_values.get(database, key) is not None
 
 
+def list_address_keys(name_hash: Callable[[str], str], address: str) -> set[str]:
+    # An old key is the hash of the address as it was entered.
+    return {address_key(name_hash, address), entered_address_key(name_hash, address)} - {""}
+
+
 def is_address_unsubscribed(
     database: Database, name_hash: Callable[[str], str], address: str
 ) -> bool:
-    # An old key is the hash of the address as it was entered.
-    keys = {address_key(name_hash, address), entered_address_key(name_hash, address)}
-    return any(is_unsubscribed(database, key) for key in keys if key)
+    return any(is_unsubscribed(database, key) for key in list_address_keys(name_hash, address))

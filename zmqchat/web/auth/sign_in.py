@@ -43,6 +43,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.messages import customer_edits, customer_profile
 from zmqchat.store.notifications import alert_preferences
+from zmqchat.store.outbound import notice_addresses
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
 from zmqchat.web.auth.origins import ListedOrigin
@@ -380,6 +381,11 @@ class SignIns:
             customer_profile.unsubscribe,
             self._read_mail_token(Purpose.UNSUBSCRIBE, link, request).jti,
         )
+
+    async def stop_notices(self, link: str, request: HTTPServerRequest) -> None:
+        """Unsubscribe an address from notices. Raises `Refused` if the link is invalid."""
+        address_hash = self._read_mail_token(Purpose.UNSUBSCRIBE_NOTICES, link, request).sub
+        await self._store.write(notice_addresses.unsubscribe, address_hash)
 
     async def stop_alert_mails(self, link: str, request: HTTPServerRequest) -> None:
         """Turn off an agent's alert e-mails. Raises `Refused` if the link is invalid."""

@@ -4,10 +4,11 @@ from collections.abc import Sequence
 
 from zmqchat.features.email.answers import quotes
 from zmqchat.features.email.answers.sent_mails import SentMail
-from zmqchat.outbound.mail.answer_mail import AnswerContent, QuotedText
+from zmqchat.outbound.mail.answer_mail import AnswerContent, MailedNotices, QuotedText
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message
 from zmqchat.store.channels import routes
+from zmqchat.store.outbound import notice_addresses
 from zmqchat.web.rest.services import Services
 
 
@@ -33,4 +34,8 @@ async def read_sent(
     seq = answers[0].seq
     found = await services.store.read(routes.find_for_answers, sent.customer, [seq])
     content = await read(services, found.get(seq, ReplyRoute()), answers)
+    if seqs := [one.seq for one in answers if one.interim]:
+        notices = await services.store.read(notice_addresses.list_notices, sent.customer, seqs)
+        links = MailedNotices(notices, "https://-", "") if notices else None  # not compared
+        content = content._replace(notices=links)
     return content._replace(asks_for_rating=True, reads_replies=True)

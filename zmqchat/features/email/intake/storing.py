@@ -41,6 +41,7 @@ from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.incoming_mail import KEPT_MS, IncomingMailTable
+from zmqchat.store.outbound import notice_addresses
 
 MAX_STORED_CHARS = 100_000  # of the complete text, and of the folded text
 _MAX_DATE_MS = 2**42
@@ -143,6 +144,8 @@ def commit(
         )
         routes.add(database, now_ms, customer, last.seq, route)
         _link(transactions, now_ms, arrival, placement, customer)
+        if (sender := arrival.mail.sender) and not route.is_automated:
+            notice_addresses.clear_bounce(transactions, sender.address)
         is_new = first.seq == 1 or placement.continues_chat
         updates = _hand_over(transactions, now_ms, placement, customer) if is_new else []
         if placement.replies_to:

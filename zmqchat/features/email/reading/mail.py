@@ -102,6 +102,7 @@ class MailReport(msgspec.Struct, frozen=True):
     sender: str = ""
     delivered_to: tuple[str, ...] = ()  # the addresses that have forwarded it
     attempt: int | None = None  # from `ATTEMPT_HEADER`
+    is_harmless: bool = False  # a feedback report in which no recipient objects to the mail
 
 
 class ReplyContext(msgspec.Struct, frozen=True):

@@ -5,7 +5,7 @@ import contextlib
 
 import msgspec
 
-from zmqchat.protocol.tokens import RATING_ROLE, UserToken, to_revocation_key
+from zmqchat.protocol.tokens import NOTICES_ROLE, RATING_ROLE, UserToken, to_revocation_key
 
 MAX_LINKS = 100
 
@@ -28,5 +28,5 @@ class QuotedLinks:
             with contextlib.suppress(ValueError, msgspec.DecodeError):
                 data = base64.urlsafe_b64decode(token.split(".")[-2] + "==")
                 claims = msgspec.json.decode(data, type=UserToken)
-                if claims.role != RATING_ROLE:  # a rating link signs nobody in
+                if claims.role not in (RATING_ROLE, NOTICES_ROLE):  # these sign nobody in
                     self.found[QuotedLink(to_revocation_key(token), claims.jti)] = None

@@ -25,6 +25,7 @@ from zmqchat.protocol.names import one_line
 STATUS_TYPES = frozenset({"message/delivery-status", "message/global-delivery-status"})
 
 _HEADER_TYPES = ("text/rfc822-header", "message/global-headers", "message/rfc822-headers")
+_HARMLESS_FEEDBACK = ("auth-failure", "not-spam")  # RFC 6591 and RFC 6430
 _MAX_NOTICE_CHARS = 4000
 _MAX_DIAGNOSTIC_CHARS = 300
 _FIELD = re.compile(r"^([\w-]{1,40}) ?:(.*(?:\n[ \t].*){0,20})", re.MULTILINE | re.ASCII)
@@ -94,6 +95,10 @@ def read_report(mail: Part, kind: MailKind, body: str) -> MailReport:
         sender=next((one.address for one in read_addresses(returned.get("from"))), ""),
         delivered_to=tuple(one.address for one in delivered_to),
         attempt=int(attempt) if re.fullmatch(r"[0-9]{1,9}", attempt) else None,
+        is_harmless=any(
+            read_keyword(fields.get("feedback-type", "")) in _HARMLESS_FEEDBACK
+            for fields in _read_status_fields(mail)
+        ),
     )
 
 

@@ -30,9 +30,9 @@ _ONE_TIME_LINK = re.compile(r"/sign-in(?:\?invited)?[#*]link=?[\w-]{32}", re.ASC
 # What precedes a token. Proofpoint writes "_" for "/", or "*" for "#". A "=" at the end of a line
 # looks like a soft line break, and is missing in the views.
 _LINK_START = re.compile(
-    r"[/_](?:mail(?:\?[\w=&;.%-]{0,200})?[#*](?:open|rate|stop(?:-alerts)?)"
+    r"[/_](?:mail(?:\?[\w=&;.%-]{0,200})?[#*](?:open|rate|stop(?:-alerts|-notices)?)"
     r"|sign-in(?:\?invited)?[#*](?:link|reset|confirm)"
-    r"|api[/_]mail[/_]stop(?:-alerts)?\?token)(?:=(?=[\w-]{8})|(?=eyJ))",
+    r"|api[/_]mail[/_]stop(?:-alerts|-notices)?\?token)(?:=(?=[\w-]{8})|(?=eyJ))",
     re.ASCII,
 )
 _TOKEN_START = re.compile(rf"{_HEADER}\.{_CLAIMS_START}")

@@ -165,6 +165,7 @@ class ChannelAddress(Record, kw_only=True):
     thread: str = ""
     subject: str = ""
     via: str = ""
+    notice_obstacles: list[str] = []
 
     @property
     def key(self) -> tuple[str, str, str]:
@@ -178,3 +179,4 @@ class CustomerDetails(Record, kw_only=True):
     details: dict[str, Any]
     edits: dict[str, Any] | None = None
     unsubscribed: list[str] = []  # addresses
+    notice_obstacles: dict[str, list[str]] = {}  # by address

@@ -73,6 +73,7 @@ class Catalog:
     replies: Iterable[records.SavedReply] = ()
     sections: Iterable[Section] = ()  # of the replies
     unsubscribed: Iterable[str] = ()  # addresses that must get no e-mail
+    notice_obstacles: Iterable[tuple[str, list[str]]] = ()  # addresses, and why they get no notices
 
 
 class Source(abc.ABC):

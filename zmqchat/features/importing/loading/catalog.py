@@ -16,6 +16,8 @@ from zmqchat.features.replies.records import COMMAND_LINE, Reply, ReplyFields, S
 from zmqchat.protocol.names import clean_name, name_key
 from zmqchat.store.db import key_values
 from zmqchat.store.messages import customer_profile
+from zmqchat.store.outbound import notice_addresses
+from zmqchat.store.outbound.notice_addresses import NoticeObstacle
 
 _CACHED_LABELS = 2000
 _REPLIES_PER_TRANSACTION = 20
@@ -61,6 +63,13 @@ def load_unsubscribed(context: Context, addresses: Iterable[str]) -> None:
         if key and not customer_profile.is_unsubscribed(context.database, key):
             with context.turn(), context.transactions.write():
                 key_values.put(context.database, key, "")
+
+
+def load_notice_obstacles(context: Context, obstacles: Iterable[tuple[str, list[str]]]) -> None:
+    for address, reasons in obstacles:
+        for reason in (one for one in NoticeObstacle if one in reasons):
+            with context.turn():
+                notice_addresses.record(context.transactions, address, reason)
 
 
 def load_sections(context: Context, records: Iterable[Section]) -> None:

@@ -20,6 +20,7 @@ from zmqchat.features.importing.loading.agents import Agents
 from zmqchat.features.importing.loading.attachments import Attachments
 from zmqchat.features.importing.loading.catalog import (
     Labels,
+    load_notice_obstacles,
     load_replies,
     load_sections,
     load_unsubscribed,
@@ -104,6 +105,7 @@ class _Loader:
         if not context.report.dry_run:
             self._lookups.attachments.delete_unsent()
             load_unsubscribed(context, catalog.unsubscribed)
+            load_notice_obstacles(context, catalog.notice_obstacles)
         self._load_agents_and_labels(catalog)
         try:
             for history in source.histories(self._is_known):

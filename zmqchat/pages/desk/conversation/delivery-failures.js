@@ -15,6 +15,7 @@ const REASONS = Object.freeze({
   no_such_address: "delivery.no_such_address",
   no_recipient: "delivery.no_recipient",
   wrong_recipient: "delivery.wrong_recipient",
+  unsubscribed: "notice.skip_unsubscribed",
   mailbox_full: "delivery.mailbox_full",
   unavailable: "delivery.unavailable",
   channel_off: "delivery.channel_off",

@@ -59,6 +59,38 @@ class MailStopHandler(OneClickHandler):
         self.respond(None)
 
 
+class NoticeStopHandler(OneClickHandler):
+    """Unsubscribes a customer from notices."""
+
+    @override
+    @operation(
+        "/api/mail/stop-notices",
+        Right.ANYBODY,
+        "Redirect to the page that stops notices",
+        query={"token": str},
+        response=bytes,
+        statuses=(302,),
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        self.redirect_to_form("stop-notices")
+
+    @override
+    @operation(
+        "/api/mail/stop-notices",
+        Right.ANYBODY,
+        "Unsubscribe an e-mail address from notices",
+        only=Only.MAIL_RECIPIENT,
+        query={"token": str},
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """The address still gets answers. The body may have any type, and is ignored."""
+        await self.sign_ins.stop_notices(self.link_token, self.request)
+        self.respond(None)
+
+
 class AlertMailStopHandler(OneClickHandler):
     """Unsubscribes an agent from alert e-mails."""
 

@@ -50,7 +50,15 @@ class ArchiveSource(Source):
             unsubscribed=(
                 address for one in index.read_all(datasets.DETAILS) for address in one.unsubscribed
             ),
+            notice_obstacles=self._read_notice_obstacles(),
         )
+
+    def _read_notice_obstacles(self) -> Iterator[tuple[str, list[str]]]:
+        index = self._archive.index
+        for details in index.read_all(datasets.DETAILS):
+            yield from details.notice_obstacles.items()
+        for one in index.read_all(datasets.ADDRESSES):
+            yield one.address, one.notice_obstacles
 
     def histories(self, known: Known) -> Iterator[History]:  # noqa: ARG002 - reading is cheap
         index, messages = self._archive.index, datasets.MESSAGES
