@@ -12,7 +12,7 @@
  * @property {number} failingSeconds
  * @property {number | null} succeededAt
  * @property {string} cause
- * @property {"sign_in_refused" | "refused" | null} [causeCode]
+ * @property {"sign_in_refused" | "sending_limit" | "refused" | null} [causeCode]
  * @property {number | null} responseSeconds
  * @property {number} queueAgeSeconds
  */
@@ -180,5 +180,6 @@ export function describeState({ kind, state, cause, causeCode, succeededAt, resp
 /** @param {Pick<ServiceHealth, "cause" | "causeCode">} service */
 export function explainCause({ cause, causeCode }) {
   if (causeCode === "sign_in_refused") return `${t("email.sign_in_refused")} (${cause})`;
+  if (causeCode === "sending_limit") return `${t("email.sending_limit")} (${cause})`;
   return causeCode === "refused" ? `${t("email.refused")} (${cause})` : cause;
 }

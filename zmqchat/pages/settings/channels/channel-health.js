@@ -82,6 +82,7 @@ function explainFailure({ kind, causeCode }, usesOauth) {
   if (causeCode === "sign_in_refused") {
     return t(usesOauth ? "mail_test.oauth" : "email.sign_in_refused");
   }
+  if (causeCode === "sending_limit") return t("email.sending_limit");
   if (kind === "mailbox") return t("mailbox.unreadable");
   return t(causeCode === "refused" ? "email.refused" : "mailbox.cannot_send");
 }
