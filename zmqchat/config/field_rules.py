@@ -10,13 +10,19 @@ Fields = frozenset[tuple[str, str]]  # names and values, as `merge_fields` retur
 
 
 def merge_fields(*sources: Mapping[str, object]) -> Fields:
-    """Return fields in the form that is compared. A later source replaces an earlier one's value.
+    """Return fields with folded names. A later source replaces an earlier one's value.
 
-    >>> merge_fields({"Plan": "Free"}, {"plan": "Enterprise  Plus"})
-    frozenset({('plan', 'enterprise plus')})
+    >>> merge_fields({"Plan": "Free"}, {"plan": "Enterprise Plus"})
+    frozenset({('plan', 'Enterprise Plus')})
     """
-    merged = {_fold(name): _fold(str(value)) for one in sources for name, value in one.items()}
+    merged = {_fold(name): str(value) for one in sources for name, value in one.items()}
     return frozenset(merged.items())
+
+
+def find_value(fields: Fields, name: str) -> str:
+    """Return a field's value; "" if it has none, or different ones from several accounts."""
+    values = sorted(value for key, value in fields if key == _fold(name))
+    return values[0] if len(set(map(_fold, values))) == 1 else ""
 
 
 def _fold(text: str) -> str:
@@ -34,4 +40,5 @@ class FieldRules:
         }
 
     def find_team(self, fields: Fields) -> str | None:
-        return next((team for team, rules in self._by_team.items() if rules & fields), None)
+        folded = {(name, _fold(value)) for name, value in fields}
+        return next((team for team, rules in self._by_team.items() if rules & folded), None)

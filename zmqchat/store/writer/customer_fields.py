@@ -70,9 +70,14 @@ def read(database: Database, customers: Collection[str]) -> CustomerFields:
 
 def read_for_address(database: Database, address: str) -> dict[str, str]:
     """Return the fields that were set on an e-mail conversation; they belong to its address."""
+    rows = _select_for_address(database, address)
+    return _decode_record(rows[0][0]) if rows else {}
+
+
+@PreparedQuery
+def _select_for_address(address: str) -> Any:
     table = CustomerRecordTable
-    query = table.select(table.fields_json).where(table.customer == "", table.address == address)
-    return _decode_record(query.scalar(database) or "{}")
+    return table.select(table.fields_json).where(table.customer == "", table.address == address)
 
 
 @PreparedQuery
