@@ -107,6 +107,7 @@ async def test_a_bot_does_not_write_to_a_program(tmp_path, mail_servers):
                 routes.add(database, now_ms, person, 2, replace(route, is_automated=True))
 
         await shop.store.write(mark_automated)
+        assert await preview(shop, [person], "faq", clientId="n2") == ["channel_off"]
         assert await send(shop, [person], client_id="n2", who="faq") == ["channel_off"]
 
 

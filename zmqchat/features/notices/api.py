@@ -1,10 +1,11 @@
 """REST API for *Write to all*.
 
 The page fills in the placeholders, as for any saved reply. It sends the messages in several
-requests with one client id, and repeats each until a node has responded. Every message has its own
-short transaction, so that chats pass between them.
+requests with one client id, and repeats each until a node has responded. A transaction stores only
+a few messages, so that chats pass between them.
 """
 
+import itertools
 from collections.abc import Sequence
 from typing import Annotated, override
 
@@ -13,16 +14,23 @@ from msgspec.structs import replace
 
 from zmqchat.chat.messages.delivery import make_draft
 from zmqchat.errors import InvalidField
-from zmqchat.features.notices import recipients, sending
-from zmqchat.features.notices.recipients import Notice, NoticeRecipient, SkipReason
-from zmqchat.protocol.client_events import Send
+from zmqchat.features.notices import candidates, recipients, sending
+from zmqchat.features.notices.recipients import (
+    Candidate,
+    Notice,
+    NoticeRecipient,
+    Reach,
+    SkipReason,
+)
+from zmqchat.protocol.client_events import Role, Send
 from zmqchat.protocol.customer_profile import MAX_FIELDS
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.scopes import Scope
+from zmqchat.store.db.lockstep import MAX_TERMS
 from zmqchat.store.db.read_order import Urgency
-from zmqchat.store.db.records import Draft
+from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.visibility import write_denied_error
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
@@ -30,6 +38,7 @@ from zmqchat.web.rest.operations import operation
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 MAX_CONVERSATIONS = 500
+MESSAGES_PER_TRANSACTION = 10
 
 
 class NoticePreviewRequest(msgspec.Struct, rename="camel"):
@@ -71,15 +80,17 @@ class NoticeHandler(ApiHandler):
             raise write_denied_error(self.viewer, None)
         if check_name(client_id, "clientId").startswith(TEMPLATE_PREFIX):
             raise InvalidField("clientId", f"must not start with {TEMPLATE_PREFIX!r}")
-        return Notice(self.viewer, self.caller.user, client_id, blanks)
+        caller = self.caller
+        return Notice(self.viewer, caller.user, client_id, blanks, caller.role is Role.BOT)
 
-    async def choose(self, notice: Notice, names: Sequence[str]) -> list[NoticeRecipient]:
+    async def read_candidates(self, notice: Notice, names: Sequence[str]) -> list[Candidate]:
         if len(set(map(check_user_name, names))) < len(names):
             raise InvalidField("conversation", "expected each only once", reason="duplicate")
         store, outbound = self.services.store, self.services.outbound
-        return recipients.choose(
-            [await store.read(recipients.read_candidate, outbound, notice, one) for one in names]
-        )
+        found = []
+        for batch in itertools.batched(names, MAX_TERMS, strict=False):  # chats share the threads
+            found += await store.read(candidates.read, store, outbound, notice, batch)
+        return found
 
 
 class NoticePreviewHandler(NoticeHandler):
@@ -97,10 +108,11 @@ class NoticePreviewHandler(NoticeHandler):
         max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
-        """A blank's value is the customer's field of that name, from her site or its back end."""
+        """A blank's value is the customer's [trusted field](team-rules.md#customer-fields)."""
         body = self.parse_body(NoticePreviewRequest)
         notice = self.check_notice(body.client_id, body.blanks)
-        await self.respond_large(await self.choose(notice, body.conversations))
+        found = await self.read_candidates(notice, body.conversations)
+        await self.respond_large(recipients.choose(found))
 
 
 class NoticesHandler(NoticeHandler):
@@ -127,14 +139,25 @@ class NoticesHandler(NoticeHandler):
         notice = self.check_notice(body.client_id)
         services.limiter.events.check(self.caller.user, len(self.request.body), agent=True)
         drafts = [self._make_draft(one, body.client_id) for one in body.messages]
-        chosen = await self.choose(notice, [one.conversation for one in body.messages])
+        found = await self.read_candidates(notice, [one.conversation for one in body.messages])
+        chosen = recipients.choose(found)
+        due = [
+            replace(draft, conversation=one.conversation, receiver=one.conversation)
+            for one, draft in zip(chosen, drafts, strict=True)
+            if not one.skipped
+        ]
+        chat_only = {
+            one.conversation
+            for one, candidate in zip(chosen, found, strict=True)
+            if one.reach is Reach.CHAT or not candidate.is_reply
+        }
+        store, outcomes = services.store, dict[str, sending.SendOutcome]()
+        for batch in itertools.batched(due, MESSAGES_PER_TRANSACTION, strict=False):
+            new = await store.write(sending.send, store, notice, batch, chat_only)
+            services.chat.delivery.publish([x for x in new.values() if isinstance(x, Stored)])
+            outcomes |= new
         self.respond(
-            [
-                NoticeResult(one.conversation, skipped=one.skipped)
-                if one.skipped
-                else await self._send(notice, draft, one.conversation)
-                for one, draft in zip(chosen, drafts, strict=True)
-            ]
+            [_to_result(x.conversation, x.skipped or outcomes[x.conversation]) for x in chosen]
         )
 
     def _make_draft(self, message: NoticeMessage, client_id: str) -> Draft:
@@ -143,12 +166,8 @@ class NoticesHandler(NoticeHandler):
         send = Send(message.msg, caller.user, name, client_id, formatted=message.formatted)
         return make_draft(validate_send(send, limits.message_bytes), caller)
 
-    async def _send(self, notice: Notice, draft: Draft, name: str) -> NoticeResult:
-        store, draft = self.services.store, replace(draft, conversation=name, receiver=name)
-        stored = await store.write(sending.send, store, notice, draft)
-        if isinstance(stored, SkipReason):
-            return NoticeResult(name, skipped=stored)
-        if isinstance(stored, int):
-            return NoticeResult(name, stored)
-        self.services.chat.delivery.publish([stored])
-        return NoticeResult(name, stored.message.seq)
+
+def _to_result(name: str, outcome: sending.SendOutcome) -> NoticeResult:
+    if isinstance(outcome, SkipReason):
+        return NoticeResult(name, skipped=outcome)
+    return NoticeResult(name, outcome if isinstance(outcome, int) else outcome.message.seq)

@@ -1,7 +1,7 @@
 """Finds all customers whose details have an e-mail address, also while the word index lags."""
 
 import contextlib
-from collections.abc import Iterator
+from typing import Any
 
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.search.customers import to_address_word
@@ -10,23 +10,44 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.clock import latest_plausible_ms
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery, read_once
 from zmqchat.store.db.records import LOOK_BACK_MS
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.migrations import read_now_ms
 from zmqchat.store.models import CustomerDetailsTable, DetailsWordTable, fetch_rows
 
 
-def find_customers(database: Database, address: str) -> Iterator[str]:
-    """Yield the customers with this normalized address. E-mail threads may be missing."""
-    table = CustomerDetailsTable
+def find_customers(database: Database, address: str) -> list[str]:
+    """List the customers with this normalized address. E-mail threads may be missing."""
     # The words are read last, so that a row that is indexed meanwhile is in one of the two.
-    ids = _list_unindexed(database) | _list_indexed(database, address)
-    query = table.select(table.customer, table.details_json, table.edits).order_by(table.id)
-    for batch in batched(sorted(ids)):
-        for name, *columns in fetch_rows(database, query.where(table.id.in_(batch))):
-            entered = list_addresses(*customer_profile.decode(*columns))
-            if any(normalize_address(one.address) == address for one in entered):
-                yield name
+    found = _read_unindexed(database).get(address, {}) | {
+        row_id: name
+        for row_id, name, *columns in _select_indexed(database, _to_words(address))
+        if address in _decode_addresses(*columns)
+    }
+    return [found[row_id] for row_id in sorted(found)]
+
+
+def _decode_addresses(details_json: str | None, edits: str | None) -> set[str]:
+    entered = list_addresses(*customer_profile.decode(details_json, edits))
+    return {normalize_address(one.address) for one in entered}
+
+
+def _select_details() -> Any:
+    table = CustomerDetailsTable
+    return table.select(table.id, table.customer, table.details_json, table.edits)
+
+
+@read_once
+def _read_unindexed(database: Database) -> dict[str, dict[int, str]]:
+    """Return the customers of `_list_unindexed`, by address and row."""
+    found: dict[str, dict[int, str]] = {}
+    for batch in batched(_list_unindexed(database)):
+        query = _select_details().where(CustomerDetailsTable.id.in_(batch))
+        for row_id, name, *columns in fetch_rows(database, query):
+            for address in _decode_addresses(*columns):
+                found.setdefault(address, {})[row_id] = name
+    return found
 
 
 def _list_unindexed(database: Database) -> set[int]:
@@ -40,10 +61,13 @@ def _list_unindexed(database: Database) -> set[int]:
     return {row_id for (row_id,) in fetch_rows(database, query)}
 
 
-def _list_indexed(database: Database, address: str) -> set[int]:
+def _to_words(address: str) -> list[str]:
     spellings = [address]
     with contextlib.suppress(ValueError):  # early releases stored Punycode as it was entered
         spellings.append(smtp_address(address))
-    table, words = DetailsWordTable, [to_address_word(one) for one in spellings]
-    query = table.select(table.owner).where(table.word.in_(words))
-    return {row_id for (row_id,) in fetch_rows(database, query)}
+    return [to_address_word(one) for one in spellings]
+
+
+@PreparedQuery
+def _select_indexed(words: list[str]) -> Any:
+    return _select_details().join(DetailsWordTable).where(DetailsWordTable.word.in_(words))

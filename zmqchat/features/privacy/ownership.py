@@ -6,7 +6,7 @@ its addresses as an argument, and never look them up.
 
 import re
 from collections.abc import Collection, Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from peewee import fn
 
@@ -25,6 +25,7 @@ from zmqchat.store.channels.address_tags import adds_tag
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import PSEUDONYM_PREFIX, ErasedNames, to_silent
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages import conversations
 from zmqchat.store.models import (
     ConversationTable,
@@ -51,6 +52,16 @@ class Ownership(NamedTuple):
     addresses: list[str]  # the person's own, with or without e-mail conversations
 
 
+class _Walk(NamedTuple):
+    """What following a person's proven addresses has found."""
+
+    proven: list[str]
+    addresses: list[str]
+    included: set[str]  # the given and the proven conversations, with all their threads
+    candidates: set[str]  # all conversations with a visited address
+    visited: list[str]  # addresses, including those that prove nothing
+
+
 def parse_address(email: str) -> str:
     if not (address := normalize_address(email)):
         raise InvalidField("email", "expected an e-mail address", reason="invalid_email")
@@ -66,11 +77,29 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
     An address that several accounts have verified, such as an office's, proves nothing, even
     after their erasure. Neither does one whose e-mails an agent has unlinked from the account.
     """
+    walk = _walk(database, names, address)
+    unproven = graph.find_members(database, *names, *walk.proven)
+    unproven.update(graph.to_member(database, name) for name in walk.candidates)
+    tagged = {
+        next((name for name in threads if name in unproven), threads[0])
+        for current in walk.visited
+        for threads in _list_tagged(database, current)
+    }
+    others = sorted((unproven | tagged) - walk.included)
+    return Ownership(walk.proven, others, sorted(tagged - walk.included), walk.addresses)
+
+
+def list_proven(database: Database, name: str) -> list[str]:
+    """Return only `Ownership.proven`, which takes fewer queries, all of them prepared."""
+    return _walk(database, [name], "").proven
+
+
+def _walk(database: Database, names: list[str], address: str) -> _Walk:
     included = {one for name in names for one in contacts.list_all(database, name)}
-    found = Ownership([], [], [], [])
     candidates: set[str] = set()
     owned = [one for name in names for one in _list_owned(database, name)]
     queue = list(dict.fromkeys(filter(None, (address, *owned))))
+    found = _Walk([], [], included, candidates, queue)
 
     def include(name: str) -> None:
         if name not in included and is_customer(database, name):
@@ -103,16 +132,7 @@ def find(database: Database, names: list[str], address: str = "") -> Ownership:
         found.addresses.append(current)
         for name in (*mails, *owners):
             include(name)
-    unproven = graph.find_members(database, *names, *found.proven)
-    unproven.update(graph.to_member(database, name) for name in candidates)
-    tagged = {
-        next((name for name in threads if name in unproven), threads[0])
-        for current in queue
-        for threads in _list_tagged(database, current)
-    }
-    return found._replace(
-        unproven=sorted((unproven | tagged) - included), tagged=sorted(tagged - included)
-    )
+    return found
 
 
 def _is_unlinked(database: Database, mails: list[str], owners: list[str]) -> bool:
@@ -122,12 +142,16 @@ def _is_unlinked(database: Database, mails: list[str], owners: list[str]) -> boo
 
 def _list_former_owners(database: Database, address: str) -> set[str]:
     """List the chats whose own address has replied into them, which only a verified one can."""
+    return {name for (name,) in _select_replied_into(database, address) if not _is_mail(name)}
+
+
+@PreparedQuery
+def _select_replied_into(address: str) -> Any:
     mail, sent, case = IncomingMailTable, SentMailTable, ConversationTable
     answers = sent.select(sent.id).join(case, on=sent.conversation == case.id)
     answers = answers.where(case.customer == mail.customer, sent.recipient == address)
     query = mail.select(mail.customer).where(mail.address == address, mail.seq.is_null(False))
-    rows = fetch_rows(database, query.where(fn.EXISTS(answers)).distinct())
-    return {name for (name,) in rows if not _is_mail(name)}
+    return query.where(fn.EXISTS(answers)).distinct()
 
 
 def _was_shared(database: Database, address: str) -> bool:
@@ -145,8 +169,12 @@ def _proves_account(database: Database, address: str) -> bool:
 
 def _has_tombstone(database: Database, name: str) -> bool:
     name_hash = ErasedNames.read(database).hash_name(name)
-    is_tombstone = ErasureTable.name_hash.in_([name_hash, to_silent(name_hash)])
-    return bool(ErasureTable.select().where(is_tombstone).exists(database))
+    return bool(_select_tombstones(database, [name_hash, to_silent(name_hash)]))
+
+
+@PreparedQuery
+def _select_tombstones(hashes: list[str]) -> Any:
+    return ErasureTable.select(ErasureTable.name_hash).where(ErasureTable.name_hash.in_(hashes))
 
 
 def to_shared_name(address: str) -> str:

@@ -108,6 +108,22 @@ class Channels:
         self, database: Database, customer: str, seqs: Sequence[int]
     ) -> ChannelOutlook | None:
         """Describe a conversation's channel; ``seqs`` are the answers with a delivery state."""
+        if (outlook := self.read_route_outlook(database, customer)) is None:
+            return None
+        outlook = replace(outlook, seqs=sorted(routes.find_for_answers(database, customer, seqs)))
+        if not uses_messenger(customer):
+            return replace(
+                outlook,
+                threads=threads.list_recent(database, customer),
+                scheduled=threads.list_scheduled(database, customer),
+            )
+        if outlook.obstacle and outlook.capabilities.template:
+            at_ms = find_template_time(database, customer, self._context.now_ms())
+            return replace(outlook, template_time=None if at_ms is None else iso_time(at_ms))
+        return outlook
+
+    def read_route_outlook(self, database: Database, customer: str) -> ChannelOutlook | None:
+        """Describe only where the next answer goes, and what would prevent it."""
         if (current := self._find_route(database, customer)) is None:
             return None
         route, channel = current.route, self._find_channel(current)
@@ -125,35 +141,27 @@ class Channels:
             offered_copies=route.offered_copies,
             subject=route.subject,
             capabilities=channel.capabilities if channel else Capabilities(),
-            seqs=sorted(routes.find_for_answers(database, customer, seqs)),
+            seqs=[],
             threads=[],
             scheduled=[],
         )
         if uses_messenger(customer):
             return self._add_allowance(database, outlook, customer)
-        return replace(
-            outlook,
-            threads=threads.list_recent(database, customer),
-            scheduled=threads.list_scheduled(database, customer),
-            obstacle=None if route.to else FailureReason.NO_RECIPIENT,
-        )
+        return replace(outlook, obstacle=None if route.to else FailureReason.NO_RECIPIENT)
 
     def _add_allowance(
         self, database: Database, outlook: ChannelOutlook, customer: str
     ) -> ChannelOutlook:
         if (address := addresses.find_by_customer(database, customer)) is None:
             return outlook
-        now_ms, template_at = self._context.now_ms(), None
+        now_ms = self._context.now_ms()
         ends_at, left, reason = get_allowance(outlook.capabilities, address, now_ms)
-        if reason and outlook.capabilities.template:
-            template_at = find_template_time(database, customer, now_ms)
         return replace(
             outlook,
             handle=address.handle,
             window_end_time=None if ends_at is None else iso_time(ends_at),
             messages_left=left,
             obstacle=reason,
-            template_time=None if template_at is None else iso_time(template_at),
         )
 
     def read_sent(self, database: Database, customer: str) -> list[SentAnswers]:

@@ -93,6 +93,7 @@ def _prepare(where: Any, order: Any, limit: int | None) -> PreparedQuery[[str]]:
 _ID, _THREAD = ChannelAddressTable.id, ChannelAddressTable.thread
 _select_any_thread = _prepare(_THREAD > "", _THREAD, 1)
 _select_unthreaded = _prepare(_THREAD == "", _THREAD, None)
+_select_all = PreparedQuery(lambda address: select_customers(address).order_by(_THREAD == "", _ID))
 _select_oldest = _prepare(IS_EMAIL, _ID, 1)
 _select_recent = _prepare(IS_EMAIL, _ID.desc(), RECENT)
 _select_newest_direct = _prepare(ChannelAddressTable.via == "", _ID.desc(), 3)
@@ -129,8 +130,7 @@ def list_all(database: Database, customer: str) -> list[str]:
     """List all of the contact's conversations: this one, the threads by age, then the rest."""
     if not (address := find_address(database, customer)):
         return [customer]
-    query = select_customers(address).order_by(_THREAD == "", _ID)
-    return _to_names([(customer,), *fetch_rows(database, query)])
+    return _to_names([(customer,), *_select_all(database, address)])
 
 
 def list_anchors(database: Database, address: str) -> list[str]:

@@ -10,7 +10,7 @@ A chat's route to a former address only records the past: no further answer take
 """
 
 import hashlib
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any, NamedTuple
 
 import msgspec
@@ -24,6 +24,7 @@ from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.lockstep import read_each
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery, insert_row
 from zmqchat.store.db.transactions import Transactions
@@ -63,7 +64,11 @@ def add(database: Database, now_ms: int, customer: str, seq: int, route: ReplyRo
 
 
 def _insert(database: Database, route: ReplyRoute, **columns: Any) -> None:
-    insert_row(database, ReplyRouteTable, columns | {"route": msgspec.json.encode(route).decode()})
+    insert_row(database, ReplyRouteTable, columns | {"route": _encode(route)})
+
+
+def _encode(route: ReplyRoute) -> str:
+    return msgspec.json.encode(route).decode()
 
 
 def answer_key(author: str, client_id: str | None, message_id: int = 0) -> str:
@@ -73,8 +78,20 @@ def answer_key(author: str, client_id: str | None, message_id: int = 0) -> str:
 
 def pin(database: Database, at_ms: int, customer: str, key: str, route: ReplyRoute) -> None:
     """Set the route of one answer, unless it has one. Retention counts from ``at_ms``."""
-    if not uses_messenger(customer) and not _select_pinned(database, customer, [key]):
-        _insert(database, route, customer=customer, answer=key, seq=0, at=at_ms)
+    pin_all(database, at_ms, key, {customer: route})
+
+
+def pin_all(database: Database, at_ms: int, key: str, routes: Mapping[str, ReplyRoute]) -> None:
+    """Like `pin`, for answers with the same key; ``routes`` are by customer."""
+    names = [name for name in routes if not uses_messenger(name)]
+    pinned = read_each(database, lambda _, name: _select_pinned(database, name, [key]), names)
+    rows = [
+        {"customer": name, "answer": key, "seq": 0, "at": at_ms, "route": _encode(routes[name])}
+        for name, found in zip(names, pinned, strict=True)
+        if not found
+    ]
+    if rows:
+        ReplyRouteTable.insert_many(rows).execute(database)
 
 
 def filter_former(

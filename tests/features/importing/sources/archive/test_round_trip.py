@@ -104,7 +104,7 @@ async def chat(store):
     await store.write(cases.rate, "shop:42", Rating.GOOD, "Quick")
     await say(store, "shop:42", "And in blue?")
     draft = Draft("shop:42", "anna", True, DESK, "shop:42", "Anna", "We have restocked.", "n1")
-    await store.write(sending.send, store, Notice(UNRESTRICTED, "anna", "n1"), draft)
+    await store.write(sending.send, store, Notice(UNRESTRICTED, "anna", "n1"), [draft])
 
 
 def add_mail_customer(transactions):
