@@ -175,6 +175,21 @@ test("desk replies do not count as unread", () => {
   assert.deepEqual(actual, [1, 0, 0, 1, 2, 0]);
 });
 
+test("a notice does not count as unread, whether from an event or a list", () => {
+  const [live, fresh] = [new Roster(), new Roster()];
+  const question = { conversation: "ann", sender: "ann", receiver: "desk", createTime: "2026" };
+  const notice = { ...question, sender: "desk", receiver: "ann", interim: true };
+  const counts = [question, notice, question].map((message, index) => {
+    live.onMessage({ ...message, seq: index + 1 });
+    return live.unreadCount("ann");
+  });
+  assert.deepEqual(counts, [1, 1, 2]);
+  live.onEdit({ ...notice, seq: 2, version: 1, withdrawn: true });
+  const lastMessage = { ...question, seq: 3 };
+  fresh.merge({ conversation: "ann", lastSeq: 3, deskReadSeq: 0, noticeSeqs: [2], lastMessage });
+  assert.deepEqual([live.unreadCount("ann"), fresh.unreadCount("ann")], [2, 2]);
+});
+
 test("a label stays with its ended topic, but not after its removal", () => {
   const state = (version, status, entries, labels) => ({ version, status, entries, labels });
   const row = (one, earlierLabels) => (roster) =>

@@ -215,6 +215,25 @@ async def test_a_row_says_where_the_newest_unread_answer_ends(db: TempDatabase) 
         assert await read_marks() == (7, 1, 0)
 
 
+async def test_a_notice_does_not_count_as_unread(db: TempDatabase) -> None:
+    question = draft("u1", "?")
+    notice = msgspec.structs.replace(draft("u1", "!", agent="anna"), is_interim=True)
+    async with opened(db) as store:
+
+        async def read_unread() -> tuple[int, tuple[int, ...]]:
+            (row,) = await store.read(conversation_lists.list_named, ["u1"])
+            return row.unread, row.notice_seqs
+
+        for one, count in zip((question, notice, notice, question), (1, 1, 1, 2), strict=True):
+            await send(store, one)
+            assert (await read_unread())[0] == count
+        await mark(store, "u1", Side.DESK, 2)
+        assert await read_unread() == (1, (3,))
+        await mark(store, "u1", Side.DESK, 4)
+        await send(store, notice)
+        assert await read_unread() == (0, ())
+
+
 async def test_read_marks_in_one_batch_apply_in_order(db: TempDatabase) -> None:
     async with opened(db) as store:
         await write(store, "u1", 4, agent="Ann")

@@ -123,7 +123,7 @@ class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
     last_seq: int
     customer_read_seq: int
     desk_read_seq: int
-    unread: int  # messages after desk_read_seq, except withdrawn ones
+    unread: int  # messages after desk_read_seq, except withdrawn_seqs and notice_seqs
     last_message: Message | None
     updated_at: str  # ISO 8601
     case: Case
@@ -137,6 +137,7 @@ class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
     contact: str = ""  # the address of an e-mail conversation
     answered_seq: int = 0  # the end of the newest answer, if that is after desk_read_seq
     earlier_labels: tuple[int, ...] = ()  # the label ids of all topics before the current one
+    notice_seqs: tuple[int, ...] = ()  # the notices after desk_read_seq and the newest answer
 
 
 class ConversationState(NamedTuple):

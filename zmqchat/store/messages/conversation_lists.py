@@ -170,6 +170,12 @@ def _select_named(names: list[str]) -> Any:
     return _heads_query(UNRESTRICTED).where(ConversationTable.customer.in_(names), IS_LISTED)
 
 
+def _is_answer(message: Any) -> Any:
+    """Match the messages to the customer, except automatic ones and notices."""
+    is_template = fn.SUBSTR(message.client_id, 1, len(TEMPLATE_PREFIX)) == TEMPLATE_PREFIX
+    return (message.receiver == ConversationTable.customer) & (~message.is_interim | is_template)
+
+
 def _select_answered_seq() -> Any:
     """Select the seq of the newest answer, or of the automatic messages that directly follow it.
 
@@ -177,16 +183,11 @@ def _select_answered_seq() -> Any:
     is unread. The desk's ``roster.js`` applies the same rule to events.
     """
     table, answer, later = ConversationTable, MessageTable.alias(), MessageTable.alias()
-    is_template = fn.SUBSTR(answer.client_id, 1, len(TEMPLATE_PREFIX)) == TEMPLATE_PREFIX
     questions = later.select(later.seq).where(
         later.conversation == table.id, later.seq > answer.seq, later.receiver != table.customer
     )
     end = fn.COALESCE(questions.order_by(later.seq).limit(1), table.last_seq + 1)
-    answers = answer.select(end - 1).where(
-        answer.conversation == table.id,
-        answer.receiver == table.customer,
-        ~answer.is_interim | is_template,
-    )
+    answers = answer.select(end - 1).where(answer.conversation == table.id, _is_answer(answer))
     newest = fn.COALESCE(answers.order_by(answer.seq.desc()).limit(1), 0)
     return peewee.Case(None, [(table.last_seq > table.desk_read_seq, newest)], 0)
 
@@ -213,8 +214,8 @@ def _make_heads(
     database: Database, rows: Sequence[Any], sort_column: Any, viewer: Viewer
 ) -> list[ConversationHead]:
     sort_index = 1 + [column is sort_column for column in STATE_ROW].index(True)
-    withdrawn = _find_withdrawn_unread(database, [row[0] for row in rows])
-    heads = [_head_from_row(row, row[sort_index], viewer, withdrawn[row[0]]) for row in rows]
+    uncounted = _find_uncounted(database, [row[0] for row in rows])
+    heads = [_head_from_row(row, row[sort_index], viewer, uncounted[row[0]]) for row in rows]
     failures, unconfirmed = _find_undelivered(database, heads)
     questions = _find_questions(database, heads)
     return [
@@ -272,20 +273,42 @@ def _find_undelivered(
     return failures, unconfirmed
 
 
-def _find_withdrawn_unread(database: Database, row_ids: list[int]) -> dict[int, set[int]]:
-    """Return, by conversation id, the seqs of the withdrawn messages that the desk has not read."""
-    seqs = collections.defaultdict(set)
+def _find_uncounted(database: Database, row_ids: list[int]) -> dict[int, dict[int, bool]]:
+    """Return, by conversation id, the seqs after the desk's read mark that don't count as unread.
+
+    A seq's value is True for a withdrawn message, and False for a notice.
+    """
+    seqs: dict[int, dict[int, bool]] = collections.defaultdict(dict)
     for ids in batched(row_ids):
-        for row_id, seq in _select_withdrawn_unread(database, list(ids)):
-            seqs[row_id].add(seq)
+        for row_id, seq, is_withdrawn in _select_uncounted(database, list(ids)):
+            seqs[row_id][seq] = bool(is_withdrawn)
     return seqs
 
 
 @PreparedQuery
+def _select_uncounted(row_ids: list[int]) -> Any:
+    return _select_withdrawn_unread(row_ids).union_all(_select_unread_notices(row_ids))
+
+
+def _select_unread_notices(row_ids: list[int]) -> Any:
+    """Search only after the newest answer: the read mark of a bot's conversation may never move."""
+    table, message, answer = ConversationTable, MessageTable, MessageTable.alias()
+    answers = answer.select(answer.seq).where(
+        answer.conversation == table.id, answer.seq > table.desk_read_seq, _is_answer(answer)
+    )
+    start = fn.COALESCE(answers.order_by(answer.seq.desc()).limit(1), table.desk_read_seq)
+    return (
+        table.select(table.id, message.seq, message.is_withdrawn)
+        .join(message, on=message.conversation == table.id)
+        .where(table.id.in_(row_ids), table.last_seq > table.desk_read_seq, message.seq > start)
+        .where(message.receiver == table.customer)
+    )
+
+
 def _select_withdrawn_unread(row_ids: list[int]) -> Any:
     edit = MessageEditTable  # far smaller than the message table
     return (
-        edit.select(edit.conversation, MessageTable.seq)
+        edit.select(edit.conversation, MessageTable.seq, MessageTable.is_withdrawn)
         .join(MessageTable)
         .join(ConversationTable)
         .where(MessageTable.is_withdrawn, MessageTable.seq > ConversationTable.desk_read_seq)
@@ -294,24 +317,25 @@ def _select_withdrawn_unread(row_ids: list[int]) -> Any:
 
 
 def _head_from_row(
-    row: tuple[Any, ...], sort_value: int, viewer: Viewer, withdrawn: set[int]
+    row: tuple[Any, ...], sort_value: int, viewer: Viewer, uncounted: dict[int, bool]
 ) -> ConversationHead:
     row_id, state = row[0], state_from_row(row[1 : 1 + len(STATE_ROW)])
     newest = MessageRow._make(row[1 + len(STATE_ROW) : -len(_COMPUTED_ROW)])
     answered_seq, earlier_labels = row[-len(_COMPUTED_ROW) :]
     # A message may have arrived, and been withdrawn, since the row was read.
-    withdrawn_seqs = tuple(sorted(seq for seq in withdrawn if seq <= state.last_seq))
+    seqs = sorted(seq for seq in uncounted if seq <= state.last_seq)
     return ConversationHead(
         conversation=state.conversation,
         last_seq=state.last_seq,
         customer_read_seq=state.customer_read_seq,
         desk_read_seq=state.desk_read_seq,
-        unread=state.last_seq - state.desk_read_seq - len(withdrawn_seqs),
+        unread=state.last_seq - state.desk_read_seq - len(seqs),
         last_message=None if newest.id is None else newest.to_message(),
         updated_at=iso_time(state.updated_at_ms),
         case=state.case,
         cursor=f"{sort_value}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
-        withdrawn_seqs=withdrawn_seqs,
+        withdrawn_seqs=tuple(seq for seq in seqs if uncounted[seq]),
+        notice_seqs=tuple(seq for seq in seqs if not uncounted[seq]),
         answered_seq=answered_seq if answered_seq > state.desk_read_seq else 0,
         earlier_labels=tuple(sorted(map(int, earlier_labels.split(",")))) if earlier_labels else (),
     )

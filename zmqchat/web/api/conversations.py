@@ -156,7 +156,8 @@ class ConversationsHandler(ApiHandler):
 
         `order=wake` implies `snoozed`, and starts with the next to wake up.
 
-        `unread` counts the messages after `deskReadSeq`, except withdrawn ones. The desk also
+        `unread` counts the messages after `deskReadSeq`, except withdrawn ones and `noticeSeqs`:
+        the notices and automatic messages to the customer since the last answer. The desk also
         leaves out those up to `answeredSeq`: the newest answer, or the last of the automatic
         messages that directly follow it. It is 0 unless it is greater than `deskReadSeq`.
 

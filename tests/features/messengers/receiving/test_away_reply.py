@@ -47,11 +47,11 @@ async def closed_shop(folder, **members):
         yield shop, await open_in(shop, 3)
 
 
-async def test_it_counts_as_unread_after_an_unread_question(tmp_path):
+async def test_it_leaves_only_the_question_unread(tmp_path):
     async with closed_shop(tmp_path) as (shop, away):
         await shop.receive(says("a"))
         (row,) = await shop.call("/api/conversations")
-        assert (row["lastMessage"]["msg"], row["unread"]) == (away, 2)
+        assert (row["lastMessage"]["msg"], row["unread"]) == (away, 1)
 
 
 async def test_a_messenger_without_a_site_has_the_hours_of_the_only_site(tmp_path):
