@@ -22,6 +22,8 @@ from desk_api import TIMEOUT_S, RefusalError, call, listen, parse_port, run
 LABEL_PREFIX = "BUG-"
 NOTICE = "The problem that you reported is fixed. Thank you for letting us know!"
 ISSUE_LABEL = "zmqchat"  # outsiders cannot set it, so their issues are never mistaken for ours
+# A customer who is skipped for such a cause may be reachable later, as after her next message.
+PASSING_CAUSES = {"channel_off", "no_recipient", "no_such_address", "quota_used", "window_closed"}
 SCHEMA = """
     PRAGMA secure_delete = ON;
     CREATE TABLE IF NOT EXISTS issue (label INTEGER PRIMARY KEY, number INTEGER);
@@ -91,14 +93,14 @@ def handle(event: dict[str, Any]) -> None:
         database.executemany("INSERT OR IGNORE INTO reporter VALUES (?, ?, 0)", rows)
 
 
-def notify(customer: str, label: int) -> bool:
-    """Send the notice; return whether the customer still exists."""
+def notify(customer: str, label: int) -> str | None:
+    """Send the notice; return the cause if the customer was skipped."""
     # With one client id, a person gets it once: from any conversation, and after a crash too.
     body = {"clientId": f"fixed-{label}", "messages": [{"conversation": customer, "msg": NOTICE}]}
     (result,) = call("notices", body=body)["data"]
-    skipped = result["skipped"]
+    skipped: str | None = result["skipped"]
     print(f"skipped {customer}: {skipped}" if skipped else f"notified {customer}")
-    return bool(skipped != "not_found")
+    return skipped
 
 
 def notify_reporters(label: int) -> Iterator[str]:
@@ -108,15 +110,15 @@ def notify_reporters(label: int) -> Iterator[str]:
         customers = [name for (name,) in database.execute(sql, [label])]
     for customer in customers:
         try:
-            exists = notify(customer, label)
+            skipped = notify(customer, label)
         except RefusalError as refusal:
             yield f"{customer}: {refusal}"
             continue
         with transaction() as database:
-            if exists:
-                database.execute("REPLACE INTO reporter VALUES (?, ?, 1)", [customer, label])
-            else:
+            if skipped == "not_found":
                 database.execute("DELETE FROM reporter WHERE conversation = ?", [customer])
+            elif skipped not in PASSING_CAUSES:
+                database.execute("REPLACE INTO reporter VALUES (?, ?, 1)", [customer, label])
 
 
 def notify_all() -> None:

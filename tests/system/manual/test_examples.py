@@ -17,6 +17,7 @@ from tests.support.ports import free_ports
 from tests.support.processes import Process
 from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
+from tests.support.waits import StoredWait, store_waits
 from tests.system.manual.issue_tracker import issue_tracker
 from tests.web.one_node import GENEROUS
 from tests.web.world import world
@@ -202,6 +203,24 @@ async def test_a_label_opens_one_issue_and_its_reporters_hear_of_the_fix_once(tm
         assert ben.encode() not in (tmp_path / "tracker.db").read_bytes()
         shop.env["TRACKER_TOKEN"] = "revoked"
         assert "issue 2: HTTP Error 401" in await shop.run("notify", exit_code=1)
+
+
+async def test_a_reporter_is_tried_again_only_if_the_cause_can_pass(tmp_path):
+    async with open_shop(tmp_path, "tracker", "case") as shop, issue_tracker() as tracker:
+        shop.env |= tracker.variables
+        mail = "v-email-0000000000000001"  # without an address
+        await shop.store.write(store_waits, [StoredWait(mail, 1000, 1000)])
+        junk = await shop.write("ann", "Cheap pills")
+        label = await shop.call("/api/labels", {"name": "BUG-Export"})
+        for customer in (mail, junk):
+            await shop.call(f"/api/conversations/{customer}/labels", {"add": [label["id"]]})
+        with shop.start("listen", shop.port) as listener:
+            await wait_for_events(listener, 2)
+        spam = {"act": "block", "spam": True, "seq": 1}
+        await shop.call(f"/api/conversations/{junk}/case", spam)
+        tracker.issues[0] |= {"state": "closed", "state_reason": "completed"}
+        assert f"skipped {junk}: spam" in await shop.run("notify")
+        assert await shop.run("notify") == f"skipped {mail}: no_recipient\n"
 
 
 async def test_a_successor_gets_the_waiting_customer(tmp_path):
