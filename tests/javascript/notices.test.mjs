@@ -3,6 +3,7 @@ import { test } from "node:test";
 
 import {
   countBytes,
+  findTypos,
   listBlanks,
   makeMessage,
   toRequests,
@@ -14,6 +15,16 @@ const fill = (name, values) => makeMessage(TEXT, "Anna", { conversation: "shop:1
 test("blanks are listed once, but not those in code", () => {
   assert.deepEqual(listBlanks(TEXT), ["Plan"]);
   assert.deepEqual(listBlanks("｛？Firm｝ {?constructor}"), ["Firm", "constructor"]);
+});
+
+test("braces that would be sent as typed are found, but not those in code", () => {
+  const find = (text) => findTypos(text).map(({ typed }) => typed);
+  assert.deepEqual(find(`${TEXT} {{Name}} ｛first name|there｝ \`{id}\``), []);
+  assert.deepEqual(findTypos("{name}, {?Plan} {frist name}"), [
+    { start: 16, typed: "{frist name}" },
+  ]);
+  assert.deepEqual(find("{Plan}，｛名字｝{{user.name}}"), ["{Plan}", "｛名字｝", "{{user.name}}"]);
+  assert.deepEqual(find("Hi {name, {agent}\n(name} {?Plan"), ["{name,", "}", "{?Plan"]);
 });
 
 test("each customer gets her own name and values", () => {
@@ -34,7 +45,7 @@ test("requests are limited in number and size, and keep every message", () => {
   const make = (count, msg) =>
     Array.from({ length: count }, (_, n) => ({ conversation: `shop:${n}`, msg, formatted: false }));
   const sizes = (messages) => toRequests(messages).map(({ length }) => length);
-  assert.deepEqual(sizes(make(120, "Fixed.")), [50, 50, 20]);
+  assert.deepEqual(sizes(make(50, "Fixed.")), [20, 20, 10]);
   const long = make(5, "語".repeat(20_000));
   assert.deepEqual(toRequests(long).flat(), long);
   assert.deepEqual(sizes(long), [2, 2, 1]);

@@ -4,7 +4,7 @@
 
 import { browserStorage } from "../ui/browser/storage.js";
 import { NOTE_PREFIXES } from "./clear-local-data.js";
-import { Drafts, REPLY_PREFIX } from "./drafts.js";
+import { Drafts, PANEL_PREFIXES, REPLY_PREFIX } from "./drafts.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
 import { pendingNoticePrefix } from "./pending-keys.js";
 import { PendingLetters } from "./pending-letters.js";
@@ -16,7 +16,7 @@ import { PendingTextStorage } from "./pending-texts.js";
  */
 export function hasLocalData(user) {
   const hasOthers =
-    !new Drafts(user, REPLY_PREFIX).isEmpty ||
+    [REPLY_PREFIX, PANEL_PREFIXES.notice].some((prefix) => !new Drafts(user, prefix).isEmpty) ||
     browserStorage.keys(pendingNoticePrefix(user)).length > 0;
   const hasLetters = new PendingLetters(user, browserStorage).all.length > 0;
   return listLocalConversations(user).size > 0 || hasOthers || hasLetters;
@@ -27,7 +27,8 @@ export function hasLocalData(user) {
  * @returns {Set<string>} the conversations with a draft or an unsent message
  */
 export function listLocalConversations(user) {
-  const drafts = [new Drafts(user), ...NOTE_PREFIXES.map((prefix) => new Drafts(user, prefix))];
+  const prefixes = NOTE_PREFIXES.filter((one) => one !== PANEL_PREFIXES.notice); // it has other keys
+  const drafts = [new Drafts(user), ...prefixes.map((prefix) => new Drafts(user, prefix))];
   const pending = new PendingTextStorage(user, browserStorage).all;
   const unsent = [...openUnsentStorage(user).all(), ...pending].map(
     ({ conversation }) => conversation,

@@ -28,8 +28,9 @@ import { showToast } from "../../ui/toasts.js";
 import { keepSending } from "../writing/pending-requests.js";
 import { makeMessage, toRequests } from "./texts.js";
 
-const DRAFT = ""; // there is one for all selections
+export const DRAFT = ""; // the key of the new text; there is one for all selections
 const MAX_DELAY_MS = 3_600_000; // after that, its author decides whether the text still holds
+const TIMEOUT_MS = 30_000; // with a distant database, a request takes seconds
 const RESULT_MS = 30_000; // the agent may be looking elsewhere
 
 export class NoticeSender {
@@ -54,14 +55,22 @@ export class NoticeSender {
     );
   }
 
-  /** The unsent text, or else that of a notice that a node has refused. */
-  get draft() {
-    return this.#drafts.get(DRAFT, () => false) || (this.#refused.at(-1)?.msg ?? "");
+  /** The draft, and each refused or interrupted notice under its client id, with any edits. */
+  get unsent() {
+    const texts = new Map(this.#refused.map(({ clientId, msg }) => [clientId, msg]));
+    const isSending = () => false;
+    for (const key of this.#drafts.conversations) texts.set(key, this.#drafts.get(key, isSending));
+    return texts;
   }
 
-  set draft(text) {
-    this.#drafts.save(DRAFT, text);
-    if (text === "") for (const { clientId } of this.#refused) this.#pending.remove(clientId);
+  /**
+   * @param {string} key in `unsent`
+   * @param {string} text "" deletes it, and leaves the other texts
+   */
+  save(key, text) {
+    this.#drafts.save(key, text);
+    if (text === "" && this.#refused.some(({ clientId }) => clientId === key))
+      this.#pending.remove(key);
   }
 
   get #refused() {
@@ -88,9 +97,12 @@ export class NoticeSender {
     return (await changes.send("/api/notices/preview", { body, repeat: "never" })).data;
   }
 
-  /** @param {PendingNotice} notice */
-  submit(notice) {
-    this.draft = "";
+  /**
+   * @param {string} key of its text in `unsent`
+   * @param {PendingNotice} notice
+   */
+  submit(key, notice) {
+    this.save(key, "");
     const message = { ...notice, submittedAt: Date.now() };
     this.#pending.submit({ kind: "notice", conversation: DRAFT, message });
   }
@@ -111,6 +123,7 @@ export class NoticeSender {
         const { data } = await this.#api.changes.send("/api/notices", {
           body: { clientId, messages },
           repeat: "until-done",
+          timeoutMs: TIMEOUT_MS,
           signal,
           isExpired,
         });

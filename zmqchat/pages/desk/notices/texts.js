@@ -10,12 +10,14 @@
  */
 
 import { hasFormatting } from "../../chat/formatting/parse.js";
-import { findBlank, hideCode } from "../../shell/replies/reply-text.js";
+import { findBlank, hideCode, replacePlaceholders } from "../../shell/replies/reply-text.js";
+import { foldSigns } from "../../ui/signs.js";
 import { fillPlaceholders, withoutMarkers } from "../writing/placeholders.js";
 
 export const MAX_CONVERSATIONS = 500; // as in features/notices/api.py
-const MAX_PER_REQUEST = 50;
+const MAX_PER_REQUEST = 20;
 const MAX_REQUEST_BYTES = 150_000;
+const BRACED = /\{+[^{}\n]*\}+|\{+[^{}\s]*|\}+/g;
 
 /**
  * Replace each blank outside of code, such as `{?Plan}`.
@@ -39,6 +41,22 @@ export function listBlanks(text) {
   const names = new Set();
   replaceBlanks(text, (name) => void names.add(name));
   return [...names];
+}
+
+/**
+ * Find the braces outside of code that belong to no placeholder or blank, as in `{frist name}`.
+ * @param {string} text
+ */
+export function findTypos(text) {
+  let rest = foldSigns(
+    hideCode(replacePlaceholders(text, ({ typed }) => " ".repeat(typed.length))),
+  );
+  for (let blank = findBlank(rest); blank; blank = findBlank(rest, blank.end))
+    rest = rest.slice(0, blank.start).padEnd(blank.end) + rest.slice(blank.end);
+  return [...rest.matchAll(BRACED)].map(({ 0: { length }, index }) => ({
+    start: index,
+    typed: text.slice(index, index + length),
+  }));
 }
 
 /**
