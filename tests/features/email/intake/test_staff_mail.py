@@ -15,6 +15,7 @@ from tests.features.email.intake.shop import (
     verified,
 )
 from tests.features.email.reading.mails import mail
+from tests.support.accounts import set_confirmed_email
 from zmqchat.features.email.intake.staff_mail import find_own_key
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EventTable, fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable
@@ -90,7 +91,7 @@ async def test_other_sent_mail_is_not_stored(tmp_path):
 
 async def test_an_agent_answers_only_on_proof(tmp_path):
     async with open_shop(tmp_path) as shop:
-        await shop.call("/api/team/accounts/sam", {"email": SAM})
+        await shop.store.write(set_confirmed_email, "sam", SAM)
         await shop.receive(Message_ID="<one@home>", Cc=SAM)
         internal = answer(To=SUPPORT.address, Message_ID="<note@phone>", **verified(SAM))
         for raw in (answer(From=SAM), internal, internal):
@@ -108,6 +109,21 @@ async def test_an_agent_answers_only_on_proof(tmp_path):
         _, text, file = await shop.messages()
         assert (text.msg, text.agent.lower(), file.file.name) == ("Attached.", "sam", "credit.txt")
         assert not await is_waiting(shop)
+
+
+async def test_mail_from_an_unconfirmed_address_is_a_note(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.call("/api/team/accounts/sam", {"email": SAM})
+        await shop.receive("Refund?", Message_ID="<one@home>", Cc=SAM)
+        assert await shop.intake.receive(SUPPORT, answer(**verified(SAM))) == "set_aside"
+        assert await column(shop, CaseEntryTable.msg) == [f"[from {SAM}]\n\nRefunded."]
+        assert len(await shop.messages()) == 1
+        assert await is_waiting(shop)
+
+        # The Sent folder proves that the mailbox has answered, but not who.
+        sent = answer(From=SAM, Message_ID="<sent@phone>")
+        assert await shop.intake.receive_sent(SUPPORT, sent) == "stored"
+        assert (await shop.messages())[-1].agent == SUPPORT.address
 
 
 @pytest.mark.parametrize("is_faster", [True, False])

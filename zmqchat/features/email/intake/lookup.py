@@ -73,9 +73,9 @@ def find_place(database: Database, arrival: Arrival) -> Aside | Placement:
     mail = arrival.mail
     sent = sent_mails.find_for(database, mail)
     answered = _read_answered(database, sent) if sent else None
-    if author := staff_mail.find_author(database, arrival):
+    if sender := staff_mail.find_sender(database, arrival):
         targets = [*_read_referred(database, arrival, answered, of_anyone=True), answered]
-        if placement := staff_mail.place(arrival, author, [one for one in targets if one]):
+        if placement := staff_mail.place(arrival, sender.author, [one for one in targets if one]):
             return placement
     if arrival.is_in_sent:
         return Aside(AsideReason.OWN, None, None)

@@ -2,6 +2,7 @@
 
 import hashlib
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -35,6 +36,12 @@ from zmqchat.store.models.incoming_mail import IncomingMailTable
 MAX_NAME_CHARS = 64
 
 
+class TeamSender(NamedTuple):
+    """An address of the team. A colleague's unconfirmed one may be a stranger's."""
+
+    author: Author | None  # None if the address is unconfirmed
+
+
 def find_own_key(message_id: str, references: Sequence[str]) -> str | None:
     """Return the reply key of a mail that a node has sent, even if its Message-ID was replaced."""
     own = find_keys(one for one in references[-2:][:1] if one.startswith("zr."))
@@ -48,7 +55,7 @@ def to_answer_key(mail: Mail) -> str:
     return hashlib.sha256(f"answer {name}".encode()).hexdigest()
 
 
-def find_author(database: Database, arrival: Arrival) -> Author | None:
+def find_sender(database: Database, arrival: Arrival) -> TeamSender | None:
     """Return the agent or the mailbox, if a mail claims to be a personal reply from the team."""
     mail, sender = arrival.mail, arrival.mail.sender
     if sender is None or arrival.is_taken or not (mail.in_reply_to or mail.references):
@@ -56,19 +63,21 @@ def find_author(database: Database, arrival: Arrival) -> Author | None:
     is_automatic = mail.kind.is_automatic or mail.is_generated
     if is_automatic or find_own_key(mail.message_id, mail.references):
         return None
-    is_shared = sender.address in arrival.own
+    is_shared, is_colleague = sender.address in arrival.own, False
     for one in () if is_shared else accounts.list_agents(database, disabled=True):
         can_answer = not (one.disabled or one.auditor or one.role is Role.BOT)
         if can_answer and one.email and to_stored(one.email) == sender.address:
-            return Author(one.name, one.display_name or one.name)
+            if one.confirmed_email:
+                return TeamSender(Author(one.name, one.display_name or one.name))
+            is_colleague = True
     if not (is_shared or arrival.is_in_sent):
-        return None
+        return TeamSender(None) if is_colleague else None
     address = arrival.source.address
-    return Author(address[:MAX_NAME_CHARS], (sender.name or address)[:MAX_NAME_CHARS])
+    return TeamSender(Author(address[:MAX_NAME_CHARS], (sender.name or address)[:MAX_NAME_CHARS]))
 
 
 def place(
-    arrival: Arrival, author: Author, targets: Sequence[MailTarget]
+    arrival: Arrival, author: Author | None, targets: Sequence[MailTarget]
 ) -> Aside | Placement | None:
     """Choose among the conversations that a mail refers to; None leaves it to the usual rules."""
     mail, sender = arrival.mail, arrival.mail.sender
@@ -76,7 +85,7 @@ def place(
     writers = {one.address for one in (sender, arrival.reply_address) if one}
     if sender is None or any(one.to in writers for one in targets):
         return None
-    if arrival.is_in_sent or arrival.check(sender):
+    if author and (arrival.is_in_sent or arrival.check(sender)):
         for target in targets:
             if target.is_proven and target.is_recipient_of(mail):
                 return _place_answer(mail, sender, author, target)
