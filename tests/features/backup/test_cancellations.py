@@ -9,7 +9,7 @@ from tests.features.email.intake.shop import EVE, SUPPORT, open_shop
 from tests.store.stores import draft
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
-from zmqchat.store.messages import scheduled
+from zmqchat.store.messages import cancellations, scheduled
 
 pytestmark = pytest.mark.long
 
@@ -43,6 +43,18 @@ def test_only_later_cancellations_are_repeated(db, run, tmp_path):
             f"kept cancelled: the scheduled message {one!r} of 'ann'"
             for one in ("cancelled", "twice")
         }
+
+
+def test_a_cancellation_is_stored_for_a_year_and_is_no_nonce(db, run, tmp_path):
+    shop = Shop(db, run, tmp_path)
+    shop.add("ann")
+    for count, client_id in ((1, "old"), (2, "recent"), (2, "new")):
+        message = draft("zoe", "Your invoice is overdue", agent="ann", client_id=client_id)
+        shop.call(scheduled.add, message, 2**42, is_held=False, node=1, max_scheduled=9)
+        shop.call(scheduled.cancel, "ann", client_id)
+        assert db.run("SELECT COUNT(*) FROM cancelled_message") == [(count,)]
+        db.run(f"UPDATE cancelled_message SET at = at - {cancellations.RETENTION_MS * 2 // 3}")
+    assert db.run("SELECT id FROM sso_nonce") == []
 
 
 async def test_a_cancelled_letter_is_a_draft_again(db, tmp_path):

@@ -79,7 +79,7 @@ OPTIONAL = {
     "messenger_backlog": ("DELETED_MESSAGES", "key"),
     "import_key": ("ERASED_ADDRESSES", "address"),
     "letter": ("DRAFTS", "draft"),
-    "sso_nonce": ("CANCELLATIONS", ""),
+    "cancelled_message": ("CANCELLATIONS", ""),
     "file_object": ("OBJECTS", "object"),
     "sqlite_sequence": ("USED_IDS", ""),
     "service_health": ("MONITORED_BACKUPS", ""),

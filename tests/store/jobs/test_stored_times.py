@@ -42,7 +42,7 @@ OTHER_TIMES = {
     "limited where it is read": "factor.locked_until import_run.renewed_at",
     "decides about a deletion, which a lower time would bring forward": """
         user.changed_at customer_details.changed_at customer_record.changed_at letter.updated_at
-        incoming_mail.expires_at file_object.unused_since""",
+        incoming_mail.expires_at file_object.unused_since cancelled_message.at""",
     "a copy of another time, by which that is recognised": """
         alert_step.waiting_since case_reference.undo_since conversation.waited_since""",
     "unused": "service_health.coded_at",

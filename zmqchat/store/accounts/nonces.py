@@ -19,7 +19,7 @@ def consume(
 ) -> set[str]:
     """Mark nonces as used, and return those that were unused. Needs a serialized transaction."""
     table = SsoNonceTable
-    unused = {to_key(nonce): nonce for nonce in expiries_ms}
+    unused = {_hash(nonce): nonce for nonce in expiries_ms}
     for keys in chunked(list(unused), ROWS_PER_STATEMENT):
         for (key,) in fetch_rows(database, table.select(table.key).where(table.key.in_(keys))):
             del unused[key]
@@ -45,18 +45,10 @@ def remember_request(transactions: Transactions, nonce: str) -> None:
         consume(transactions.database, now_ms, {nonce: now_ms + LATE_REQUEST_MS})
 
 
-def put(database: Database, expiries_ms: Mapping[str, int]) -> None:
-    """Store nonces by their keys, replacing earlier expiry times."""
-    table = SsoNonceTable
-    for rows in chunked(expiries_ms.items(), ROWS_PER_STATEMENT):
-        insert = table.insert_many(rows, [table.key, table.expires_at])
-        insert.on_conflict_replace().execute(database)
-
-
 def is_used(database: Database, nonce: str) -> bool:
     """An expired nonce counts until `consume` deletes it."""
-    return bool(SsoNonceTable.select().where(SsoNonceTable.key == to_key(nonce)).exists(database))
+    return bool(SsoNonceTable.select().where(SsoNonceTable.key == _hash(nonce)).exists(database))
 
 
-def to_key(nonce: str) -> str:
+def _hash(nonce: str) -> str:
     return hashlib.sha256(nonce.encode()).hexdigest()

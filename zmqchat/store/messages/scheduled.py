@@ -28,11 +28,9 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages import conversations, files
+from zmqchat.store.messages import cancellations, conversations, files
 from zmqchat.store.messages.drafts import has_same_content, reply_problem
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
-
-CANCELLATION_RETENTION_MS = 366 * 24 * 3600 * 1000  # a restore repeats cancellations this long
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
@@ -239,11 +237,6 @@ def _to_nonce(author: str, client_id: str | None) -> str:
     return f"cancelled {author}\n{client_id}"
 
 
-def to_cancellation_key(author: str, client_id: str) -> str:
-    """Return the key of the nonce that each cancellation of this id renews."""
-    return nonces.to_key(f"unscheduled {author}\n{client_id}")
-
-
 def cancel(transactions: Transactions, author: str, client_id: str) -> dict[str, cases.CaseUpdate]:
     """Delete a scheduled message, if there is one; raise `Refused` once delivery has begun.
 
@@ -262,8 +255,7 @@ def cancel_in_transaction(
     rows = fetch_rows(database, table.select(table.receiver, table.written_at).where(pending))
     if rows and table.delete().where(pending).execute(database):
         ((customer, written_at),) = rows
-        key = to_cancellation_key(author, client_id)
-        nonces.put(database, {key: now_ms + CANCELLATION_RETENTION_MS})
+        cancellations.record(database, now_ms, author, client_id)
         transactions.events.unpin_route(customer, author, client_id)
         if written_at is None:
             return {}

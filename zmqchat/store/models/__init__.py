@@ -36,6 +36,7 @@ from zmqchat.store.models.cluster import NodeTable, SettingTable
 from zmqchat.store.models.conversations import (
     KIND_FILE,
     KIND_TEXT,
+    CancelledMessageTable,
     ConversationTable,
     FileChunkTable,
     FileTable,

@@ -129,6 +129,14 @@ class ScheduledMessageTable(Table):
         )
 
 
+class CancelledMessageTable(Table):
+    """The last cancellation of a scheduled message's id; see `cancellations`."""
+
+    id = peewee.BigAutoField()
+    key = no_names(peewee.CharField(64, unique=True))  # a hash of the author and the client id
+    at = peewee.BigIntegerField(index=True)
+
+
 class FileTable(Table):
     """An uploaded file. ``message`` is set when the file is sent in a message."""
 

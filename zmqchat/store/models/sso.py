@@ -20,8 +20,8 @@ class SsoSessionTable(Table):
 
 
 class SsoNonceTable(Table):
-    """The hash of a used OAuth ``state`` value, logout token, ticket or id; see `nonces`."""
+    """The hash of a used OAuth ``state`` value, logout token or ticket, to prevent replays."""
 
     id = peewee.BigAutoField()
     key = no_names(peewee.CharField(64, unique=True))
-    expires_at = peewee.BigIntegerField(index=True)
+    expires_at = peewee.BigIntegerField()
