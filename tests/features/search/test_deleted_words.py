@@ -6,11 +6,13 @@ import importlib
 from tests.features.search.searching import index, texts
 from tests.settings.admin import admin_node
 from tests.store.stores import TempSqlite, draft, opened, store_draft
+from tests.support.client import eventually
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import customer_requests, privacy, server_logs
+from zmqchat.store.db import health
 from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import edits
@@ -74,6 +76,30 @@ async def test_a_damaged_index_prevents_neither_a_backup_nor_an_erasure(tmp_path
     assert backup.verify(tmp_path / "saved")[1] == []
     with open_database(db.url) as transactions:
         assert "may keep erased text" in server_logs.empty_sqlite_log(transactions.database)
+
+
+async def test_a_failing_merge_is_a_failing_job_until_it_works(tmp_path):
+    db = TempSqlite(tmp_path)
+    async with opened(db) as store:
+        await write_and_edit(store)
+        await store.write(edits.change, "ann", 1, "ann", None)
+    db.run("DELETE FROM search_index_data WHERE id > 10")
+    async with one_node(tmp_path, database=db.url) as node:
+        store = node.services.store
+        (task,) = (one for one in node.jobs.tasks if one.name == TASK)
+
+        async def list_causes():
+            task.run_soon()
+            await store.health.flush()
+            records = (await store.read(health.read)).items()
+            return [
+                one.cause for (job, _), one in records if job.item == TASK and one.failing_since
+            ]
+
+        (cause,) = await eventually(list_causes, bool)
+        assert "malformed" in cause or "corruption" in cause  # by SQLite's version
+        db.run("INSERT INTO search_index (search_index) VALUES ('rebuild')")
+        await eventually(list_causes, lambda causes: not causes)
 
 
 async def test_the_upgrade_removes_the_words_of_earlier_erasures(tmp_path):

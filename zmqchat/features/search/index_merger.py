@@ -3,7 +3,6 @@
 import logging
 import time
 
-from zmqchat.features.search.index_writer import IndexWriter
 from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.dialects.sqlite_checkpoints import empty_log
@@ -15,12 +14,8 @@ PAUSE_FACTOR = 19  # the pause is this multiple of a step's duration
 MAX_PAUSE_S = 5.0  # a step's duration includes its wait for the lock
 
 
-def run(reader: Database, writer: IndexWriter) -> float:
-    """Take one step if a merge is pending; return the seconds to wait afterwards. Blocking."""
-    return writer.run(_step) if sqlite_index_merge.is_pending(reader) else POLL_INTERVAL_S
-
-
-def _step(database: Database) -> float:
+def step(database: Database) -> float:
+    """Take one step of a pending merge; return the seconds to wait afterwards. Blocking."""
     started = time.monotonic()
     sqlite_index_merge.step(database)
     if sqlite_index_merge.is_pending(database):

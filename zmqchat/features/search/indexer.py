@@ -133,7 +133,7 @@ class Indexer:
 
     def merge(self) -> float:
         """Remove some deleted words from SQLite's index; return the seconds to wait afterwards."""
-        return index_merger.run(self._transactions.reader, self._writer)
+        return self._writer.run(index_merger.step)
 
     def step_words(self) -> bool:
         """Index some customers, fields and notes; return whether there may be more."""

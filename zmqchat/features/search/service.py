@@ -5,7 +5,7 @@ from collections.abc import Callable
 import peewee
 
 from zmqchat.chat.poll_position import PollPosition
-from zmqchat.errors import ErrorCode, QueryTimeout, Refused
+from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
 from zmqchat.features.search import index_merger, notes
 from zmqchat.features.search.conversations import ConversationSearch
 from zmqchat.features.search.indexer import Indexer
@@ -14,6 +14,7 @@ from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import FoundNote, MatchPage, SearchPage
 from zmqchat.features.search.scope import Scope
 from zmqchat.store.database import Store
+from zmqchat.store.db.dialects import sqlite_index_merge
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.tasks import PeriodicTask
@@ -81,4 +82,12 @@ class Search:
 
     async def _merge(self) -> None:
         self._merge_pause_s = index_merger.POLL_INTERVAL_S  # stays in effect after an error
-        self._merge_pause_s = await self._store.read(lambda _: self.indexer.merge())
+        if not await self._store.read(sqlite_index_merge.is_pending):
+            return
+        try:
+            self._merge_pause_s = await self._store.read(lambda _: self.indexer.merge())
+        except StoreUnavailable as error:
+            # The database has just answered, so no report of an outage covers this.
+            if cause := error.__cause__:
+                self._store.health.job_ended(self.merge_task.name, StartError(str(cause)))
+            raise
