@@ -21,6 +21,7 @@ from zmqchat.store.db.records import AuditEntry, EndedAccess
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_profile, edits
 from zmqchat.store.notifications import alert_preferences
+from zmqchat.store.outbound import notice_addresses
 
 pytestmark = pytest.mark.long
 
@@ -195,6 +196,17 @@ def test_customers_stay_unsubscribed_and_unlinked(shop, link):
     assert shop.read(customer_profile.is_unsubscribed, key)
     assert shop.read(addresses.find_by_customer, name).is_blocked
     assert not shop.read(graph.is_same_person, "max", "zoe")
+
+
+def test_an_address_still_gets_no_notices(shop):
+    shop.add("ann")
+    shop.run("backup saved")
+    obstacles = {f"{reason}@home.example": reason for reason in notice_addresses.NoticeObstacle}
+    for address, reason in obstacles.items():
+        shop.call(notice_addresses.record, address, reason)
+    assert len(restore_twice(shop)) == 3
+    name_hash = shop.call(lambda store: store.erased_names.hash_name)
+    assert shop.read(notice_addresses.find_obstacles, name_hash, obstacles) == obstacles
 
 
 def test_a_users_history_stays_proven_or_erased(shop):

@@ -9,6 +9,7 @@ from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.export import datasets, transcripts
 from zmqchat.features.installed import DATA
 from zmqchat.store.declarations import Dataset
+from zmqchat.store.outbound.notice_addresses import NoticeObstacle
 
 TABLES = {one.name: one for one in (*datasets.DATASETS, *DATA.datasets) if isinstance(one, Dataset)}
 # The columns that an archive leaves out, apart from row ids.
@@ -94,7 +95,11 @@ def test_every_field_is_documented():
     rows = dict(re.findall(r"^\| `([\w-]+)` \|(.*)", manual, re.MULTILINE))
     for name, dataset in TABLES.items():
         assert name in rows, "add a row to docs/reference/archive.md"
-        added = {"customer-details": {"unsubscribed"}, "waits": {"countedSince"}}.get(name, set())
+        added = {
+            "channel-addresses": {"noticeObstacles", *NoticeObstacle},
+            "customer-details": {"unsubscribed", "noticeObstacles"},
+            "waits": {"countedSince"},
+        }.get(name, set())
         assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields) | added, name
 
 

@@ -23,6 +23,7 @@ from zmqchat.store.db import nodes
 from zmqchat.store.messages import conversations, customer_profile, forgetting
 from zmqchat.store.models import EventTable
 from zmqchat.store.notifications import alert_preferences
+from zmqchat.store.outbound import notice_addresses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -100,6 +101,20 @@ def test_agent_turns_off_alert_mails(windows, staff):
         page.get_by_role("button", name="Stop these e-mails").click()
         expect(page.locator("#result")).to_contain_text("Alert e-mails are off")
         assert not alert_preferences.get(transactions.database, anna).email
+
+
+def test_a_customer_stops_notices(windows, staff):
+    with staff.transactions() as transactions:
+        name_hash, address = transactions.erased_names.hash_name, "ann@home.example"
+        tokens = Tokens(nodes.cluster_secret(transactions), "test")
+        key = notice_addresses.hash_address(name_hash, address)
+        token = signed(tokens, Purpose.UNSUBSCRIBE_NOTICES, sub=key)
+        page = windows.page(f"{staff.urls[0]}/api/mail/stop-notices?token={token}")
+        expect(page.locator("#stop-notices")).to_contain_text("that we send to many customers")
+        assert not notice_addresses.find_obstacles(transactions.database, name_hash, [address])
+        page.get_by_role("button", name="Stop these e-mails").click()
+        expect(page.locator("#result-hint")).to_have_text(re.compile("still get answers"))
+        assert notice_addresses.find_obstacles(transactions.database, name_hash, [address])
 
 
 def rating_link(staff, user, **claims):

@@ -112,7 +112,7 @@ def test_public_operations_are_intended() -> None:
     assert public == {
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
-        "/api/mail/rating",
+        *("/api/mail/rating", "/api/mail/stop-notices"),
         "/api/socket-check",
         *("/api/articles", "/api/articles/{slug}"),
         *("/api/mailboxes/{mailbox}/mail", "/api/mailboxes/{mailbox}/mime"),

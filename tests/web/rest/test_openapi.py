@@ -78,7 +78,8 @@ def test_undeclared_refusals_are_noticed(change):
 async def test_csv_and_redirects_are_declared(tmp_path):
     paths = json.loads(openapi.FILE.read_text())["paths"]
     async with world(tmp_path) as here:
-        for url in ("/api/numbers?format=csv", "/api/mail/stop", "/api/mail/stop-alerts"):
+        stops = ("/api/mail/stop", "/api/mail/stop-notices", "/api/mail/stop-alerts")
+        for url in ("/api/numbers?format=csv", *stops):
             response = await ask(here.url + url, here["root"])
             declared = paths[url.partition("?")[0]]["get"]["responses"][str(response.code)]
             media_type = response.headers.get("Content-Type", "").partition(";")[0]

@@ -143,3 +143,16 @@ def test_messages_and_notes_are_numbered_separately(db, tmp_path):
     path = write_archive(tmp_path, messages=[message(1), message(2)], entries=notes)
     second = import_archive(db, path).added
     assert [(one.messages, one.notes) for one in (first, second)] == [(1, 2), (1, 0)]
+
+
+async def test_addresses_still_get_no_notices(db, tmp_path):
+    contact = {"customer": "mia", "channel": "email:shop", "address": "mia@work.example"}
+    archive = write_archive(
+        tmp_path,
+        customer_details=[DETAILS | {"noticeObstacles": {ADDRESS: ["unsubscribed", "?"]}}],
+        channel_addresses=[contact | {"noticeObstacles": ["complained"]}],
+    )
+    import_archive(db, archive)
+    datasets = read_datasets(await export_archive(db, tmp_path / "out.zip"))
+    assert [*datasets["customer-details"][0]["noticeObstacles"].values()] == [["unsubscribed"]]
+    assert datasets["channel-addresses"][0]["noticeObstacles"] == ["complained"]
