@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { accountOf, IDENTITY_KEY } from "../../zmqchat/pages/customer/ownership.js";
-import { UserStorage } from "../../zmqchat/pages/customer/user-storage.js";
+import { IDENTITY_KEY } from "../../zmqchat/pages/customer/ownership.js";
+import { accountOf, UserStorage } from "../../zmqchat/pages/customer/user-storage.js";
 
 const ANONYMOUS = { id: "", token: "" };
 const encode = (json) => `header.${Buffer.from(json).toString("base64url")}.signature`;

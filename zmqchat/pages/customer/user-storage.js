@@ -4,14 +4,13 @@
  * The widget and its frame both apply these rules, because each changes the stored values.
  * This file is part of widget.js too, so it has no syntax from after 2019.
  *
- * @typedef {import("./ownership.js").User} User
+ * @typedef {{id: string, token: string}} User both are "" for an anonymous visitor
  * @typedef {Record<string, string>} Values
  * @typedef {{all: () => Values, put: (key: string, text: string) => void}} Store "" deletes a key
  * @typedef {"browser" | "tab"} Area
  */
 
 import {
-  accountOf,
   ID_KEY,
   IDENTITY_KEY,
   OWNER_KEY,
@@ -21,6 +20,25 @@ import {
 } from "./ownership.js";
 
 const GUEST_PREFIX = "guest/"; // a guest's data, beside that of a user who may still return
+
+/**
+ * Read the account that a user's token names. Only nodes check its signature and expiry.
+ * @param {User | null} user
+ * @returns {string} such as "shop:42"; "" without a readable token
+ */
+export function accountOf(user) {
+  if (!user) return "";
+  try {
+    const bytes = atob(user.token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/"));
+    const json = new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+    // Read integers as text: rounding would give neighbouring 64-bit ids the same account.
+    const quote = (/** @type {string} */ text) => (/^-?\d+$/.test(text) ? `"${text}"` : text);
+    const { iss, sub } = JSON.parse(json.replace(/"(?:[^"\\]|\\.)*"|[\d.eE+-]+/g, quote));
+    return iss && sub ? `${iss}:${sub}` : "";
+  } catch {
+    return "";
+  }
+}
 
 /** @param {Values} values */
 function describeStored(values) {
