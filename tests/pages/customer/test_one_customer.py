@@ -115,6 +115,18 @@ def test_a_guest_has_one_conversation_and_leaves_it_in_either_place(windows, sho
     widget.is_new()
 
 
+def test_shutdown_before_boot_ends_the_stored_guest_though_the_tag_names_no_site(windows, shop):
+    widget = Widget(windows.page(shop.origin + shop.page()))
+    with widget.page.expect_response(is_sharing):
+        widget.launcher.click()
+    widget.say("from the widget")
+    customer = open_full_page(widget, shop)
+    customer.sees("from the widget")
+    widget.page.goto(shop.origin + shop.page('zmqchat("shutdown")', data='data-boot="manual"'))
+    starts_over(customer)
+    assert widget.kept() == []
+
+
 def test_a_users_question_reaches_her_account_until_she_signs_out(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page()))
     expect(widget.launcher).to_be_visible()
