@@ -53,9 +53,11 @@ class Browser {
         this.cookies.set(site, { ...identityOf(user), label }),
     };
     const label = this.cookies.get(site)?.label ?? "";
+    const loadedAt = Date.now();
     const getPlace = () => ({
       site,
       label,
+      loadedAt,
       isWidget: where === "widget",
       canShare: true,
       ...place,
@@ -301,6 +303,19 @@ test("her own link needs no tab, and a remembered one replaces her in the widget
   assert.equal((await browser.followLink(ANN)).tab.get(KEY), "");
   await browser.followLink(BOB, true);
   assert.equal(await browser.open("widget"), BOB);
+});
+
+test("an open place follows a remembered link once, unless it has messages", async () => {
+  for (const hasWritten of [false, true]) {
+    const browser = new Browser();
+    await browser.open("widget", ANN);
+    const widget = browser.load("widget");
+    const canLeave = mock.fn(async () => !hasWritten);
+    await widget.follow(canLeave);
+    await browser.followLink(BOB, true);
+    for (const _ of [1, 2]) await widget.follow(canLeave);
+    assert.deepEqual([widget.current.user, canLeave.mock.callCount()], [hasWritten ? ANN : BOB, 1]);
+  }
 });
 
 for (const [page, node, accepted, expected] of [

@@ -115,6 +115,24 @@ def test_a_guest_has_one_conversation_and_leaves_it_in_either_place(windows, sho
     widget.is_new()
 
 
+def test_an_open_empty_widget_takes_the_customer_whom_another_place_shares(windows, shop):
+    widget = Widget(windows.page(shop.origin + shop.page()))
+    context = widget.page.context
+    customer = open_full_page(widget, shop)
+    customer.say("from the full page")
+    customer.sees("from the full page")
+    customer.page.close()
+    context.clear_cookies()  # so that the widget starts with a visitor of its own
+    with widget.page.expect_response(is_sharing):
+        widget.launcher.click()
+    widget.is_new()
+
+    customer = open_full_page(widget, shop)
+    widget.sees("from the full page")
+    widget.say("from the widget")
+    customer.sees("from the widget")
+
+
 def test_shutdown_before_boot_ends_the_stored_guest_though_the_tag_names_no_site(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page()))
     with widget.page.expect_response(is_sharing):

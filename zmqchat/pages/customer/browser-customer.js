@@ -33,6 +33,7 @@
  * @property {boolean} namesUser whether the widget's page has said that a user is signed in
  * @property {boolean} canShare false under a cached widget.js whose sign-out writes no mark
  * @property {string} label of the node's cookie when the page loaded
+ * @property {number} loadedAt when the page was requested
  */
 
 import { IDENTITY_KEY, SIGNED_IN_PREFIX, siteOf } from "./ownership.js";
@@ -50,6 +51,7 @@ export class BrowserCustomer {
   #marks;
   #cookie;
   #getPlace;
+  #seenShare = 0; // the last `shared` of the mark that this page has followed or written
 
   /**
    * @param {object} parts
@@ -148,14 +150,15 @@ export class BrowserCustomer {
   /**
    * Take the identity that another place has shared, unless this place would lose a conversation.
    * @param {(guest: StoredIdentity, keepsHistory: boolean) => Promise<boolean>} canLeave
+   * @param {boolean} [hasCookieChanged] since the page loaded
    * @returns {Promise<boolean>} whether the cookie must stay as it is
    */
-  async join(canLeave) {
+  async join(canLeave, hasCookieChanged) {
     const own = this.current;
     const { isWidget, namesUser, label } = this.#getPlace();
     if (namesUser && !own) await this.endSharedGuest();
     if (!this.#canShare(own) || own?.role || namesUser || own?.kind === "user") return false;
-    if (own && (!label || label === this.#makeLabel(own))) return false;
+    if (own && !hasCookieChanged && (!label || label === this.#makeLabel(own))) return false;
     const shared = await this.#findShared(own?.site);
     if (!shared || shared.user === own?.user) return false;
     const isUser = shared.kind === "user";
@@ -166,6 +169,19 @@ export class BrowserCustomer {
     if (this.hasEnded(shared) || this.current?.user !== own?.user) return true;
     this.#write(shared, { ...shared, role: isUser ? "shared" : undefined });
     return true;
+  }
+
+  /**
+   * Like `join`, for a page that is already open. It asks a node only after another place has shared.
+   * @param {(guest: StoredIdentity) => Promise<boolean>} canLeave
+   * @returns {Promise<boolean>} whether this place now has another customer
+   */
+  async follow(canLeave) {
+    const own = this.current;
+    const sharedAt = (own && this.#marks.read(own.site)?.shared) || 0;
+    if (sharedAt <= Math.max(this.#seenShare, this.#getPlace().loadedAt)) return false;
+    this.#seenShare = sharedAt;
+    return (await this.join(canLeave, true)) && this.current?.user !== own?.user;
   }
 
   /** A sign-in ends a guest, also one who has written only in the full page. The desk is notified. */
@@ -205,6 +221,8 @@ export class BrowserCustomer {
     if (own.kind === "guest" && label.startsWith(this.#describeMark({ ...own, kind: "user" })))
       return;
     await this.#cookie.share(own, this.#makeLabel(own));
+    this.#marks.write(own.site, ["shared"]);
+    this.#seenShare = this.#marks.read(own.site)?.shared ?? 0;
   }
 
   /**

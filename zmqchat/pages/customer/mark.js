@@ -5,8 +5,9 @@
  * This file is part of widget.js too, so it has no imports and no syntax from after 2019.
  *
  * @typedef {"guest" | "user"} Kind a user is one whom the site has named, with or without a token
- * @typedef {{since: number, guest: number, user: number, named: number}} Mark when it was created;
- *   when each kind last left, or 0; and 1 while a user is shared
+ * @typedef {{since: number, guest: number, user: number, named: number, shared: number}} Mark when it
+ *   was created; when each kind last left, or 0; 1 while a user is shared; and when the node's cookie
+ *   last changed, which open pages cannot see otherwise
  * @typedef {ReturnType<typeof openMarks>} Marks
  */
 
@@ -30,20 +31,20 @@ export function openMarks(jar, prefix, hostname, origins) {
 
   /** @param {string} site @returns {Mark | null} */
   function read(site) {
-    const [since, guest, user, named] = access(site).split("-").map(Number);
-    return since + guest + user ? { since, guest, user, named } : null;
+    const [since, guest, user, named, shared] = access(site).split("-").map(Number);
+    return since + guest + user ? { since, guest, user, named, shared } : null;
   }
 
   /**
-   * Create or extend the mark, and record who leaves.
+   * Create or extend the mark, and record who leaves, or that somebody was shared.
    * @param {string} site
-   * @param {Kind[]} leaving
+   * @param {(Kind | "shared")[]} events
    * @param {boolean} [sharesUser]
    */
-  function write(site, leaving = [], sharesUser) {
-    const mark = read(site) || { since: Date.now(), guest: 0, user: 0, named: 0 };
-    if (sharesUser || leaving.includes("user")) mark.named = sharesUser ? 1 : 0;
-    for (const kind of leaving) mark[kind] = Math.max(Date.now(), mark[kind] + 1);
+  function write(site, events = [], sharesUser) {
+    const mark = read(site) || { since: Date.now(), guest: 0, user: 0, named: 0, shared: 0 };
+    if (sharesUser || events.includes("user")) mark.named = sharesUser ? 1 : 0;
+    for (const key of events) mark[key] = Math.max(Date.now(), mark[key] + 1);
     // The random part shows whether the browser has accepted a domain.
     const text = [...Object.values(mark), Math.random()].join("-");
     // The widest domain comes first: only the browser knows the public suffixes, which it refuses.

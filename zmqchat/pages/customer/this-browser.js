@@ -11,7 +11,13 @@ import { hostPage } from "./visit.js";
 const { markPrefix, site, label } = JSON.parse(metaContent("zmqchat-customer"));
 
 /** The widget's frame fills in its host's part. */
-export const place = { site, label, isWidget: false, canShare: true };
+export const place = {
+  site,
+  label,
+  isWidget: false,
+  canShare: true,
+  loadedAt: performance.timeOrigin,
+};
 
 /**
  * Act on the cookies of the node that served the page.
