@@ -12,14 +12,14 @@ from zmqchat.store.messages import cancellations
 from zmqchat.store.models import CancelledMessageTable, ScheduledMessageTable, fetch_rows
 
 
-def read_nonces(database: Database) -> Iterator[Row]:
+def read_cancelled(database: Database) -> Iterator[Row]:
     return read_rows(database, CancelledMessageTable.key, CancelledMessageTable.at)
 
 
 def repeat(transactions: Transactions, replaced: Iterable[Row], result: RepeatedChanges) -> None:
     """Ignore the cancellations that the backup knows: such an id was scheduled again."""
     database, table = transactions.database, ScheduledMessageTable
-    known: dict[str, int] = dict(read_nonces(database))
+    known: dict[str, int] = dict(read_cancelled(database))
     later = {key: at_ms for key, at_ms in replaced if known.get(key) != at_ms}
     pending = table.select(table.author, table.client_id).where(table.node.is_null(False))
     for author, client_id in fetch_rows(database, pending.order_by(table.id)):

@@ -101,7 +101,7 @@ _OPTIONAL: dict[str, dict[CarryOverGap, _Reader]] = {
     "deleted_keys": {CarryOverGap.DELETED_MESSAGES: channels.read_keys_of_deleted_messages},
     "erased_addresses": {CarryOverGap.ERASED_ADDRESSES: imports.read_erased_addresses},
     "ended_drafts": {CarryOverGap.DRAFTS: letters.read_ended_drafts},
-    "nonces": {CarryOverGap.CANCELLATIONS: cancellations.read_nonces},
+    "cancelled": {CarryOverGap.CANCELLATIONS: cancellations.read_cancelled},
     "objects": {CarryOverGap.OBJECTS: moved_files.read_known_objects},
     "audit_entries": {CarryOverGap.AUDIT_LOG: history.read_entries},
     "backups": {CarryOverGap.AUDIT_LOG: history.read_backups},
@@ -222,7 +222,7 @@ def apply(
         people = BackupPeople(transactions, sealed_rows.readmit(transactions, names))
         _repeat_account_changes(transactions, read, people, changes)
         _repeat_customer_changes(transactions, read, people, changes)
-        cancellations.repeat(transactions, read("nonces"), changes)
+        cancellations.repeat(transactions, read("cancelled"), changes)
     letters.end_drafts(transactions, read("ended_drafts"))  # a cancelled letter has become a draft
     return CarriedOver(erased, changes, read_gaps(read), since_ms)
 
