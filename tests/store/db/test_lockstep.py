@@ -21,12 +21,12 @@ def select_values(keys):
 
 
 def read_one(database, number):
-    rows = select_keys(database, f"item {number}")
-    return rows, rows and select_values(database, [key for key, _ in rows])
+    rows = select_keys(database, f'"Ü?" {number}')
+    return rows, rows and select_values(database, [rows[0][0], rows[-1][0]])
 
 
 def fill(transactions):
-    rows = [(f"{n} {key}", f"item {n}") for n in range(COUNT) for key in "bca"[: n % 4]]
+    rows = [(f"{n} {key}", f'"Ü?" {n}') for n in range(COUNT) for key in "bca"[: n % 4]]
     with transactions.write():
         fields = [SettingTable.key, SettingTable.value]
         SettingTable.insert_many(rows, fields).execute(transactions.database)

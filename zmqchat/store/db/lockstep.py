@@ -10,12 +10,16 @@ import itertools
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+import msgspec
 import peewee
 
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.prepared import KnownRows, PostponedRead, reading_once
+from zmqchat.store.db.prepared import PostponedRead, list_sizes, reading_once
 
-MAX_TERMS = 100  # of one statement; SQLite allows 500
+MAX_TERMS = 100  # items per statement
+
+_Rows = list[tuple[Any, ...]]
+_decode_rows = msgspec.json.Decoder(_Rows).decode
 
 
 def read_each[Item, Result](
@@ -24,7 +28,8 @@ def read_each[Item, Result](
     """Return ``[read(database, item) for item in items]``; see also `reading_once`.
 
     ``read`` is called several times per item, so it must have no side effects, and use only
-    prepared queries. Split a long function: the work grows with the square of its queries.
+    prepared queries, without binary columns or a limit that depends on the item. Split a long
+    function: the work grows with the square of its queries.
     """
     waiting, results = dict(enumerate(items)), dict[int, Result]()
     with reading_once() as known:
@@ -35,20 +40,55 @@ def read_each[Item, Result](
                     try:
                         results[index] = read(database, item)
                     except PostponedRead as needed:
-                        groups[needed.query][needed.key] = needed.with_traceback(None)
+                        group = groups[needed.query, list_sizes(needed.arguments)]
+                        group[needed.key] = needed.with_traceback(None)
             for group in groups.values():
                 for reads in itertools.batched(group.values(), MAX_TERMS, strict=False):
-                    _fetch(database, known, reads)
+                    known.update(zip((x.key for x in reads), _fetch(database, reads), strict=True))
             waiting = {index: item for index, item in waiting.items() if index not in results}
     return [results[index] for index in range(len(results))]
 
 
-def _fetch(database: Database, known: KnownRows, reads: Sequence[PostponedRead]) -> None:
-    """Run one query for several arguments, as a union whose rows begin with their term's number."""
-    query, terms, values = reads[0].query, [], []
+def _fetch(database: Database, reads: Sequence[PostponedRead]) -> list[_Rows]:
+    """Run one query for several arguments, and return the rows for each."""
     if len(reads) == 1:
-        known[reads[0].key] = query.execute(database, reads[0].arguments).fetchall()
-        return
+        return [reads[0].query.execute(database, reads[0].arguments).fetchall()]
+    if isinstance(database, peewee.SqliteDatabase):
+        return _fetch_correlated(database, reads)
+    return _fetch_union(database, reads)
+
+
+def _fetch_correlated(database: Database, reads: Sequence[PostponedRead]) -> list[_Rows]:
+    """Pass the arguments as JSON. Cached unions took over 100 MB in SQLite's connections."""
+    query = reads[0].query
+    filled = [query.fill(database, read.arguments) for read in reads]
+    all_values = [values for _, values in filled]
+    first, *pieces = filled[0][0].split("?")
+    parts, constants = [first], []
+    for index, (piece, value) in enumerate(zip(pieces, all_values[0], strict=True)):
+        if all(values[index] == value for values in all_values):
+            parts += ["?", piece]
+            constants.append(value)
+        else:
+            parts += [f"json_extract(item.value, '$[{index}]')", piece]
+    names = ",".join(f"c{n}" for n in range(_count_columns(query.build(reads[0].arguments))))
+    sql = (
+        f"SELECT (WITH t({names}) AS ({''.join(parts)})"  # noqa: S608 - no input
+        f" SELECT json_group_array(json_array({names})) FROM t)"
+        " FROM json_each(?) AS item ORDER BY item.key"
+    )
+    cursor = database.execute_sql(sql, [*constants, msgspec.json.encode(all_values).decode()])
+    return [_decode_rows(rows) for (rows,) in cursor.fetchall()]
+
+
+def _count_columns(query: Any) -> int:
+    is_union = isinstance(query, peewee.CompoundSelectQuery)
+    return _count_columns(query.lhs) if is_union else len(query.selected_columns)
+
+
+def _fetch_union(database: Database, reads: Sequence[PostponedRead]) -> list[_Rows]:
+    """Give each item its own term, since MariaDB cannot correlate a derived table."""
+    query, terms, values = reads[0].query, [], []
     for number, read in enumerate(reads):
         sql, filled = query.fill(database, read.arguments, _to_term)
         terms.append(f"SELECT {number}, t.* FROM ({sql}) AS t")  # noqa: S608 - no input
@@ -57,10 +97,10 @@ def _fetch(database: Database, known: KnownRows, reads: Sequence[PostponedRead])
     # A union does not keep the order of its terms' rows.
     keys = ",".join(f"{n} {one.direction}" for n, one in enumerate(order, 2))
     sql = " UNION ALL ".join(terms) + (f" ORDER BY {keys}" if keys else "")
-    rows: list[list[tuple[Any, ...]]] = [[] for _ in reads]
+    rows: list[_Rows] = [[] for _ in reads]
     for row in database.execute_sql(sql, values).fetchall():
         rows[row[0]].append(row[1 + len(order) :])
-    known.update(zip((read.key for read in reads), rows, strict=True))
+    return rows
 
 
 def _to_term(query: Any) -> Any:
