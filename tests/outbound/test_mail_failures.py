@@ -34,20 +34,21 @@ AT_RCPT = [
     ("552 5.2.2 mailbox full", DROPPED, DROPPED),
     ("450 4.2.1 later", REFUSED, REFUSED),
     ("550 Unrouteable address", FAILED, REFUSED),
-    ("550 5.1.8 unknown domain of the sender", FAILED, FAILED),
-    ("554 5.7.1 relay access denied", FAILED, FAILED),
+    ("550 5.1.8 unknown domain of the sender", FAILED, DROPPED),
+    ("554 5.7.1 relay access denied", FAILED, DROPPED),
     ("530 authentication required", FAILED, FAILED),
+    ("550 5.2.0 SubmissionQuotaExceededException", FAILED, FAILED),
 ]
 AFTER_DATA = [
-    ("552 5.3.4 too large", FAILED, DROPPED),
-    ("554 5.6.0 invalid content", FAILED, DROPPED),
-    ("554 5.2.2 mailbox full; QuotaExceededException", FAILED, FAILED),
+    ("552 5.3.4 too large", DROPPED, DROPPED),
+    ("554 5.6.0 invalid content", DROPPED, DROPPED),
+    ("554 5.2.2 mailbox full; QuotaExceededException", FAILED, DROPPED),
     ("554 5.2.0 SubmissionQuotaExceededException", FAILED, FAILED),
-    ("554 5.2.252 SendAsDenied", FAILED, FAILED),
-    ("554 Message rejected: Email address is not verified.", FAILED, FAILED),
-    ("550 The from address does not match a verified Sender Identity.", FAILED, FAILED),
+    ("554 5.2.252 SendAsDenied", FAILED, DROPPED),
+    ("554 Message rejected: Email address is not verified.", FAILED, DROPPED),
+    ("550 The from address does not match a verified Sender Identity.", FAILED, DROPPED),
     ("550 5.4.5 daily limit exceeded", FAILED, FAILED),
-    ("554 5.7.1 looks like spam", FAILED, FAILED),
+    ("554 5.7.1 looks like spam", DROPPED, DROPPED),
     ("451 4.3.0 later", FAILED, FAILED),
 ]
 
@@ -95,6 +96,15 @@ async def test_a_mail_is_dropped_only_for_its_recipient_or_if_others_get_through
             return
         assert (await post.send(ben)).verdict is Verdict.SENT
         await refuse(among_others)
+
+
+async def test_mail_that_was_accepted_before_a_refusal_proves_nothing(tmp_path, server):
+    async with one_node(tmp_path) as node:
+        post = mailer(node, [AFTER_MS], mail_settings(server))
+        zoe, ben = [await unread_answer(node, name) for name in ("zoe", "ben")]
+        assert (await post.send(ben)).verdict is Verdict.SENT
+        server.refusal = "554 5.7.0 this account is suspended"
+        assert [(await post.send(zoe)).verdict for _ in range(2)] == [FAILED, FAILED]
 
 
 @pytest.mark.parametrize(

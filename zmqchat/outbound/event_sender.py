@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol
 from msgspec.structs import replace
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.outbound.gate import Gate
+from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.outbound.sender import Sender, SenderContext
 from zmqchat.store.database import Store
@@ -29,7 +29,13 @@ COUNT_INTERVAL_S = 10.0  # how often the queue length is measured
 
 # An event that has not failed is tried again after a tenth of its age, within these limits.
 MIN_DELAY_MS = 1000
-MAX_DELAYS_MS = {Verdict.DEFERRED: 60_000, Verdict.REFUSED: event_queue.MAX_DEFERRAL_MS}
+MAX_DELAYS_MS = {
+    Verdict.DEFERRED: 60_000,
+    Verdict.HELD: event_queue.MAX_DEFERRAL_MS,
+    Verdict.REFUSED: event_queue.MAX_DEFERRAL_MS,
+}
+MAX_CONCURRENT_NOTICES = 4  # the other places stay free for personal mail
+NOTICE_PAUSE_MS = 10_000  # after one notice was held, since the next ones would be held too
 
 
 class Outcome(NamedTuple):
@@ -60,12 +66,22 @@ async def _read_events(store: Store, rows: set[int]) -> dict[int, QueuedEvent]:
     return queued
 
 
+def _are_notices(events: Sequence[QueuedEvent]) -> bool:
+    """Whether a conversation has only notices. A full batch may hide an answer."""
+    return len(events) < event_queue.BATCH_EVENTS and all(event.is_notice for event in events)
+
+
 class Backlog(NamedTuple):
     """A conversation's oldest events. Their texts may have been changed since they were read."""
 
     reader: EventReader
     events: Sequence[QueuedEvent]
     may_send: Callable[[], bool]
+
+    @property
+    def priority(self) -> Priority:
+        """A notice that is ahead of an answer has the answer's priority."""
+        return Priority.NOTICE if _are_notices(self.events) else Priority.NORMAL
 
     def check(self) -> None:
         """Raise `ObsoleteError` if the receiver was paused, or another node has taken over."""
@@ -123,6 +139,8 @@ class EventSender(Sender[int, _Due]):
         self._delivered_rows: list[int] = []
         self._failures: list[DeliveryFailure] = []
         self._deferrals: list[Deferral] = []
+        self._sending_notices: set[int] = set()  # conversations
+        self._notices_due_ms = 0
         # Timestamps from time.monotonic:
         self._next_discard_at = 0.0
         self._next_count_at = 0.0
@@ -163,9 +181,20 @@ class EventSender(Sender[int, _Due]):
             await self._store.write(event_queue.retry_now, self.receiver, only_failed=only_failed)
         if not limit:
             return {}
-        read = event_queue.read_due if self.transport.reads_ahead else event_queue.list_due
-        due = await self._store.read(read, self.receiver, self._now_ms(), busy, limit)
+        due = await self._read_due(busy, limit)
         return {conversation: (conversation, events) for conversation, events in due.items()}
+
+    async def _read_due(self, busy: Collection[int], limit: int) -> dict[int, list[QueuedEvent]]:
+        read, now_ms = self._store.read, self._now_ms()
+        if not self.transport.reads_ahead:
+            return await read(event_queue.list_due, self.receiver, now_ms, busy, limit)
+        self._sending_notices.intersection_update(busy)
+        places = max(0, MAX_CONCURRENT_NOTICES - len(self._sending_notices))
+        if 0 < self._notices_due_ms - now_ms <= NOTICE_PAUSE_MS:  # the clock may be set back
+            places = 0
+        due = await read(event_queue.read_due, self.receiver, now_ms, busy, limit, places)
+        self._sending_notices.update(key for key, events in due.items() if _are_notices(events))
+        return due
 
     async def _deliver(self, due: _Due, /) -> None:
         conversation, events = due
@@ -173,11 +202,10 @@ class EventSender(Sender[int, _Due]):
             verdict, count, wait_ms = await self._try_to_send(events)
             self.sent += verdict is Verdict.SENT
             self.failed += verdict in (Verdict.DROPPED, Verdict.REFUSED, Verdict.FAILED)
-            if wait_ms:
-                self._deferrals.append(Deferral(conversation, wait_ms))
-                return
-            if verdict not in (Verdict.SENT, Verdict.SKIPPED, Verdict.DROPPED):
-                self._postpone(conversation, events[0], verdict)
+            if verdict is Verdict.HELD:
+                self._notices_due_ms = self._now_ms() + NOTICE_PAUSE_MS
+            if wait_ms or verdict not in (Verdict.SENT, Verdict.SKIPPED, Verdict.DROPPED):
+                self._postpone(conversation, events, verdict, wait_ms)
                 return
             self._delivered_rows += [event.row for event in events[:count]]
             events = events[count:]
@@ -191,12 +219,17 @@ class EventSender(Sender[int, _Due]):
             log.exception("cannot send an event to %s, will retry", self.label)
             return Outcome(Verdict.FAILED)
 
-    def _postpone(self, conversation: int, event: QueuedEvent, verdict: Verdict) -> None:
+    def _postpone(
+        self, conversation: int, events: Sequence[QueuedEvent], verdict: Verdict, wait_ms: int
+    ) -> None:
+        # An answer that was queued during a notice's attempt stays due.
+        first, rows = events[0], [event.row for event in events] if _are_notices(events) else ()
         if verdict is Verdict.FAILED:
-            self._failures.append(DeliveryFailure(conversation, event.row, event.tries + 1))
+            self._failures.append(DeliveryFailure(conversation, first.row, first.tries + 1, rows))
         else:
-            delay_ms = max(MIN_DELAY_MS, (self._now_ms() - event.at_ms) // 10)
-            self._deferrals.append(Deferral(conversation, min(delay_ms, MAX_DELAYS_MS[verdict])))
+            by_age_ms = max(MIN_DELAY_MS, (self._now_ms() - first.at_ms) // 10)
+            delay_ms = wait_ms or min(by_age_ms, MAX_DELAYS_MS[verdict])
+            self._deferrals.append(Deferral(conversation, delay_ms, rows))
 
     async def _store_results(self) -> None:
         """Store the delivery results, which unblocks each conversation's next events."""

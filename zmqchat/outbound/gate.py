@@ -23,6 +23,7 @@ class Priority(enum.IntEnum):
     ALERT = 1
     NORMAL = 2
     RETRY = 3
+    NOTICE = 4  # mail to many
 
 
 class Gate:

@@ -23,6 +23,7 @@ class Verdict(enum.Enum):
     SKIPPED = enum.auto()  # it needs no delivery
     DROPPED = enum.auto()  # it can never be delivered
     DEFERRED = enum.auto()  # it is not due yet
+    HELD = enum.auto()  # it is a notice, and the provider's room is reserved for personal mail
     REFUSED = enum.auto()  # its recipient was refused, but the receiver works; retry
     FAILED = enum.auto()  # retry
 

@@ -7,7 +7,7 @@ only hands them over. It passes later reports, such as bounces, to `delivery_sta
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from zmqchat.outbound.gate import Gate
+from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.protocol.channels import Capabilities, ChannelStatus, SentAnswers
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
@@ -34,6 +34,7 @@ class Handover(NamedTuple):
     answers: Sequence[QueuedAnswer]
     queued_at_ms: int
     begin: BeginHandover
+    priority: Priority = Priority.NORMAL
 
 
 class HandoverResult(NamedTuple):
@@ -44,6 +45,7 @@ class HandoverResult(NamedTuple):
     is_outage: bool = True  # False if a retry is needed only for this recipient
     wait_ms: int | None = None  # until the next attempt, if this one was no failure
     step: ChannelStep | None = None  # is committed with the result
+    is_held: bool = False  # see `Verdict.HELD`
 
 
 class Channel(Protocol):

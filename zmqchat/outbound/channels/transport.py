@@ -116,8 +116,9 @@ class ChannelTransport:
                 raise ObsoleteError
             has_claimed = not is_repeatable
 
+        handover = Handover(answers, backlog.events[0].at_ms, begin, backlog.priority)
         try:
-            result = await self.channel.send(Handover(answers, backlog.events[0].at_ms, begin))
+            result = await self.channel.send(handover)
         except StoreUnavailable:  # without a claim nothing has left, even if the claim was stored
             result = HandoverResult(DeliveryState.UNKNOWN if has_claimed else DeliveryState.QUEUED)
         except UnreadableFile as error:  # files are read before the claim
@@ -169,6 +170,8 @@ def _to_outcome(result: HandoverResult, events: int) -> Outcome:
 
 
 def _to_verdict(result: HandoverResult) -> Verdict:
+    if result.is_held:
+        return Verdict.HELD
     if result.state is DeliveryState.QUEUED:
         return Verdict.FAILED if result.is_outage else Verdict.REFUSED
     has_failed = result.state in (DeliveryState.FAILED, DeliveryState.UNKNOWN)

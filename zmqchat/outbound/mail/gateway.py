@@ -1,24 +1,22 @@
 """Submits all e-mails to the mail server, limits the connections, and interprets refusals.
 
-A refusal alone rarely shows whether it concerns one e-mail or all of them: large services refuse
-the *sender* after DATA, with the codes of a full mailbox or with none. An e-mail is therefore given
-up only if its status code (RFC 3463) names the recipient or the content, and another e-mail has
-been accepted since it was queued. An answer does not wait for that if its recipient is rejected
-permanently, since an agent sees the failure and can try again.
+One rule decides for mailboxes and for the chat's mail. An e-mail is given up at once if a permanent
+refusal names its recipient or its content. A sending limit is retried like an outage. So is an
+unclear refusal, until the provider accepts another e-mail and still refuses this one.
 """
 
 import asyncio
 import contextlib
-import enum
 import logging
-import re
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from typing import NamedTuple
 
+from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
+from zmqchat.outbound.mail.refusals import Blame, find_blame, find_reason, is_permanent
 from zmqchat.outbound.mail.smtp import MailServer
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.reporting import Reporter, is_failing
@@ -29,72 +27,19 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import health
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind, Stage, clean_cause
-from zmqchat.store.db.health_causes import (
-    smtp_cause_code,
-)
+from zmqchat.store.db.health_causes import CauseCode, smtp_cause_code
 from zmqchat.store.messages.file_budget import is_small
+from zmqchat.store.outbound import sending_limits
 
 log = logging.getLogger(__name__)
 
 MAX_CONNECTIONS = 2  # Microsoft 365 allows three, and a health probe may need one
 MAX_REFUSED_RECIPIENTS = 1000
 FIRST_IDLE_RESERVATION_S = 1.0  # while an e-mail with large files waits for a connection
+# An unclear refusal of personal mail holds notices only this long, since it may concern that mail.
+MAX_UNCLEAR_HOLD_MS = 15 * 60_000
 
-_RECIPIENT_CODE = re.compile(r"[45]\.(1\.([1-46]|10)|2\.\d+)\b")
-_CONTENT_CODE = re.compile(r"5\.(3\.4|6\.\d+)\b")
-_ANY_CODE = re.compile(r"[45]\.\d+\.\d+\b")
-_UNKNOWN_USER = re.compile(  # the words of servers that send no status code
-    r"\b(no such|unknown|invalid) (local )?(user|mailbox|recipient)\b"
-    r"|\b(user|mailbox|recipient) (is )?(unknown|not found|(does )?not exist)",
-    re.IGNORECASE,
-)
-_SHUTTING_DOWN, _LOGIN_REQUIRED = 421, 530
-
-
-class _Blame(enum.Enum):
-    """What a failure is about, as far as the reply shows."""
-
-    SERVER = enum.auto()  # certainly every e-mail
-    RECIPIENT = enum.auto()
-    MAYBE_RECIPIENT = enum.auto()  # such as "550 Unrouteable address" or "550 relay not permitted"
-    CONTENT = enum.auto()
-    UNKNOWN = enum.auto()
-
-
-def _blame(step: Step, result: SendResult) -> _Blame:
-    if step in (Step.LOGIN, Step.SENDER) or result.status in (_SHUTTING_DOWN, _LOGIN_REQUIRED):
-        return _Blame.SERVER
-    if step is Step.DATA:
-        return _Blame.CONTENT if _CONTENT_CODE.match(result.response) else _Blame.UNKNOWN
-    if _RECIPIENT_CODE.match(result.response):
-        return _Blame.RECIPIENT
-    has_other_cause = result.status is None or _ANY_CODE.match(result.response)
-    if has_other_cause:
-        return _Blame.UNKNOWN
-    return _Blame.RECIPIENT if _names_unknown_user(result) else _Blame.MAYBE_RECIPIENT
-
-
-def _names_unknown_user(result: SendResult) -> bool:
-    """Some servers verify the sender only when they get the recipient."""
-    return bool(_UNKNOWN_USER.search(result.response)) and "sender" not in result.response.lower()
-
-
-def _reason(submission: Submission) -> FailureReason | None:
-    result = submission.result
-    if result.ok:
-        return None
-    blame = _blame(submission.step, result)
-    is_unknown = result.response[2:].startswith("1.") or not _ANY_CODE.match(result.response)
-    if blame is _Blame.RECIPIENT and is_unknown:
-        return FailureReason.NO_SUCH_ADDRESS
-    if blame is _Blame.RECIPIENT and result.response[2:].startswith("2.2 "):
-        return FailureReason.MAILBOX_FULL
-    is_about_all = blame is _Blame.SERVER or result.status is None
-    return FailureReason.UNAVAILABLE if is_about_all else FailureReason.REFUSED
-
-
-def _copy_reason(result: SendResult) -> FailureReason:
-    return _reason(Submission(Step.RECIPIENT, result)) or FailureReason.REFUSED
+_HELD = SendResult(ok=False, status=None, response="notices wait for the provider's sending limit")
 
 
 @contextlib.contextmanager
@@ -125,12 +70,27 @@ class MailResult(NamedTuple):
 
     @property
     def is_permanent(self) -> bool:
-        return (self.reply.status or 0) >= 500
+        return is_permanent(self.reply)
+
+    @property
+    def is_limit(self) -> bool:
+        """Whether the refusal names a sending limit of the account."""
+        return find_blame(self.step, self.reply) is Blame.LIMIT
+
+    @property
+    def rejects_data(self) -> bool:
+        """Whether the server might accept the e-mail with other headers or files."""
+        return self.is_permanent and self.step is Step.DATA and not self.is_limit
+
+    @property
+    def is_final(self) -> bool:
+        """Whether an answer fails now, instead of being retried."""
+        return self.verdict is Verdict.DROPPED or self.rejects_recipient
 
     @property
     def rejects_recipient(self) -> bool:
         """Whether the server has permanently rejected the address itself."""
-        return self.is_permanent and _blame(self.step, self.reply) is _Blame.RECIPIENT
+        return self.is_permanent and find_blame(self.step, self.reply) is Blame.RECIPIENT
 
 
 class MailGateway:
@@ -149,6 +109,7 @@ class MailGateway:
         self.tokens = tokens or AccessTokens(settings.file_config, settings)
         self._gate = Gate(MAX_CONNECTIONS)
         self._large_mail_lock = asyncio.Lock()
+        self._notice_lock = asyncio.Lock()
         self._mailbox_id = mailbox_id
         self._by_mailbox: dict[str, MailGateway] = {}
         self._settings = settings
@@ -156,6 +117,7 @@ class MailGateway:
         self._reporter = Reporter()
         self._refused: deque[int] = deque(maxlen=MAX_REFUSED_RECIPIENTS)  # hashes of addresses
         self._newly_refused = 0  # since the last success
+        self._first_refusals: dict[int, int] = {}  # times, by the hash of an e-mail; oldest first
 
     @property
     def server(self) -> MailServer:
@@ -203,23 +165,57 @@ class MailGateway:
         the e-mail may arrive. Either can raise to stop it.
 
         ``build`` may hold ``file_bytes`` of files, but only in the e-mails that it returns.
+
+        A notice is `Verdict.HELD` without an attempt if `sending_limits` has no room for it.
         """
+        is_notice = priority is Priority.NOTICE
         deadline = timeout_s and asyncio.get_running_loop().time() + timeout_s
         try:
             async with asyncio.timeout_at(deadline) as waiting, self._admit(priority, file_bytes):
                 waiting.reschedule(None)
+                if is_notice and not await self._has_room_for_notice():
+                    return MailResult(Verdict.HELD, _HELD)
+                provider, started_ms = self.server.provider, self._store.time.now_ms()
                 with _releasing_files(build) as build_for_now:
-                    return await self._submit(
+                    result = await self._submit(
                         build_for_now, queued_at_ms, deadline, before_data, before_commit
                     )
+                with contextlib.suppress(StoreUnavailable):  # the caller must get the result
+                    await self._count(result, provider, queued_at_ms, started_ms, priority)
+                return result
         except TimeoutError:
             text = "timeout: the server has not finished with earlier e-mails"
             return MailResult(Verdict.FAILED, SendResult(ok=False, status=None, response=text))
 
+    async def _has_room_for_notice(self) -> bool:
+        provider, now_ms = self.server.provider, self._store.time.now_ms()
+        return await self._store.read(sending_limits.has_room_for_notice, provider, now_ms)
+
+    async def _count(
+        self, result: MailResult, provider: str, queued_ms: int, started_ms: int, priority: Priority
+    ) -> None:
+        """Pass a result to `sending_limits`."""
+        write, is_notice = self._store.write, priority is Priority.NOTICE
+        if result.reply.ok:
+            await write(sending_limits.record_accepted, provider, started_ms, is_notice=is_notice)
+        elif result.verdict is Verdict.FAILED and result.reply.status and not result.is_final:
+            is_about_all = result.reason is FailureReason.UNAVAILABLE
+            is_recent = started_ms - queued_ms < MAX_UNCLEAR_HOLD_MS
+            # Nothing retries a test, and an invitation only briefly.
+            holds = Priority.INTERACTIVE < priority < Priority.NOTICE and (
+                is_about_all or is_recent
+            )
+            if holds or result.is_limit:
+                record = sending_limits.record_refused
+                await write(record, provider, holds_notices=holds, is_limit=result.is_limit)
+
     @contextlib.asynccontextmanager
     async def _admit(self, priority: Priority, file_bytes: int) -> AsyncIterator[None]:
-        """Wait for a connection. Large e-mails use only one, so that small ones can pass."""
-        if is_small(file_bytes):
+        """Wait for a connection. Large e-mails use only one, and so do notices."""
+        if priority is Priority.NOTICE and is_small(file_bytes):
+            async with self._owner._notice_lock, self.gate.enter(priority):  # noqa: SLF001 - same class
+                yield
+        elif is_small(file_bytes):
             async with self.gate.enter(priority):
                 yield
         else:
@@ -281,15 +277,16 @@ class MailGateway:
         )
         submission = await server.submit(to, build_current, deadline, copies, commit)
         verdict = await self._judge(submission, to, at_ms)
-        if verdict in (Verdict.SENT, Verdict.FAILED):
-            name = f"mail server {server.settings.server}"
-            code = smtp_cause_code(submission.result.status)
-            self._reporter.report(attempt, name, submission.result, code)
         step, reply, is_unconfirmed, is_cut_off, refusals = submission
+        if verdict in (Verdict.SENT, Verdict.FAILED):
+            is_limit = find_blame(step, reply) is Blame.LIMIT
+            code = CauseCode.SENDING_LIMIT if is_limit else smtp_cause_code(reply.status)
+            self._reporter.report(attempt, f"mail server {server.settings.server}", reply, code)
         # Other mail is retried, since a server may refuse a large e-mail by disconnecting.
         is_unconfirmed |= is_cut_off and bool(self._mailbox_id)
-        refused = {address: _copy_reason(result) for address, result in refusals.items()}
-        return MailResult(verdict, reply, _reason(submission), is_unconfirmed, step, refused)
+        refused = {address: find_reason(Step.RECIPIENT, one) for address, one in refusals.items()}
+        reason = None if reply.ok else find_reason(step, reply)
+        return MailResult(verdict, reply, reason, is_unconfirmed, step, refused)
 
     async def _judge(self, submission: Submission, to: str, queued_at_ms: int) -> Verdict:
         step, result, *_ = submission
@@ -297,24 +294,44 @@ class MailGateway:
             self._newly_refused = 0
             self.gate.recover()
             return Verdict.SENT
-        blame = _blame(step, result)
-        if blame is _Blame.SERVER:
+        blame = find_blame(step, result)
+        if blame in (Blame.SERVER, Blame.LIMIT):
             self.gate.receiver_failed()
             self.gate.hold(result.retry_after_s or 0)
             return Verdict.FAILED
-        others_pass = blame is not _Blame.UNKNOWN and await self._has_accepted_since(queued_at_ms)
-        if others_pass and blame is not _Blame.MAYBE_RECIPIENT and (result.status or 0) >= 500:
+        if blame is Blame.CONTENT:
             return Verdict.DROPPED
-        if others_pass or blame is _Blame.RECIPIENT:
+        is_unclear = blame is Blame.UNKNOWN
+        if is_unclear and is_permanent(result) and await self._is_singled_out(to, queued_at_ms):
+            return Verdict.DROPPED
+        others_pass = not is_unclear and await self._has_accepted_since(queued_at_ms)
+        if others_pass and blame is Blame.RECIPIENT and is_permanent(result):
+            return Verdict.DROPPED
+        if others_pass or blame is Blame.RECIPIENT:
             if hash(to) not in self._refused:
                 self._refused.append(hash(to))
                 self._newly_refused += 1
                 log.info("the mail server refused a recipient: %s", clean_cause(result.summary))
             if self._newly_refused <= 1:  # one mistyped address is no outage
                 return Verdict.REFUSED
-        if blame is not _Blame.CONTENT:  # which says nothing about other e-mails
-            self.gate.item_failed(hash(to))
+        self.gate.item_failed(hash(to))
         return Verdict.FAILED
+
+    async def _is_singled_out(self, to: str, queued_at_ms: int) -> bool:
+        """Whether the provider has accepted another e-mail since it first refused this one.
+
+        An earlier one proves nothing: the account may have been blocked in the middle of a notice.
+        """
+        provider, refusals = self.server.provider, self._first_refusals
+        key = hash((provider, to, queued_at_ms))
+        if key in refusals:
+            return await self._store.read(
+                sending_limits.has_accepted_after, provider, refusals[key]
+            )
+        if len(refusals) >= MAX_REFUSED_RECIPIENTS:
+            del refusals[next(iter(refusals))]
+        refusals[key] = self._store.time.now_ms()
+        return False
 
     async def _has_accepted_since(self, at_ms: int) -> bool:
         """Whether the server, with its current settings, has accepted an e-mail from any node."""

@@ -26,7 +26,11 @@ class MailOrigin:
         """Add the headers by which replies and bounces are recognised."""
 
     async def send(
-        self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, file_bytes: int
+        self,
+        build: Callable[[], Awaitable[OutgoingMail]],
+        priority: Priority,
+        at_ms: int,
+        file_bytes: int,
     ) -> MailResult:
         """Submit the e-mail, like `MailGateway.send`. ``build`` must call `mark`."""
-        return await self.gateway.send(build, Priority.NORMAL, at_ms, file_bytes=file_bytes)
+        return await self.gateway.send(build, priority, at_ms, file_bytes=file_bytes)

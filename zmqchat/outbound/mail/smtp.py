@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import hashlib
 import os
 import socket
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
@@ -97,6 +98,12 @@ class MailServer(NamedTuple):
         settings = self.settings
         secret = self.account.secret if self.account else self.password
         return bool(settings.server and settings.sender and (secret or not settings.user))
+
+    @property
+    def provider(self) -> str:
+        """Identifies the account that has the sending limit. Several mailboxes may share one."""
+        account = f"{self.settings.server} {self.settings.user}".lower()
+        return hashlib.sha256(account.encode(errors="replace")).hexdigest()[:16]
 
     @property
     def files_copies(self) -> bool:

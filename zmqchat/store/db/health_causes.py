@@ -10,6 +10,7 @@ class CauseCode(enum.StrEnum):
     """The stored codes. A messenger stores the code of its `AccountProblem` instead."""
 
     SIGN_IN_REFUSED = "sign_in_refused"
+    SENDING_LIMIT = "sending_limit"
     REFUSED = "refused"  # any other refusal by a mail server
     DISK_FULL = "disk_full"
     SENDER_QUOTA = "sender_quota"

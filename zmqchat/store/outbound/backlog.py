@@ -8,24 +8,29 @@ from peewee import fn
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import ConversationTable, EventTable, fetch_rows
+from zmqchat.store.outbound.event_queue import is_notice
 
 
 class QueuedGroup(NamedTuple):
-    """The queued events of one kind for one receiver and target."""
+    """The queued events of one kind for one receiver and target.
+
+    The times ignore notices, which may wait for days.
+    """
 
     receiver: str
     kind: str
     target: str | None
     length: int
-    due_at_ms: int  # the earliest time at which one of them is due
+    due_at_ms: int | None  # the earliest time at which one of them is due
     failed_since_ms: int | None  # when the oldest one with a failed attempt was queued
 
 
 def read_queues(database: Database) -> list[QueuedGroup]:
     table = EventTable
     key = (table.receiver, table.kind, table.target)
-    failed_since = fn.MIN(peewee.Case(None, [(table.tries > 0, table.at)]))
-    query = table.select(*key, fn.COUNT(table.id), fn.MIN(table.due_at), failed_since)
+    due_at = fn.MIN(peewee.Case(None, [(~is_notice(), table.due_at)]))
+    failed_since = fn.MIN(peewee.Case(None, [((table.tries > 0) & ~is_notice(), table.at)]))
+    query = table.select(*key, fn.COUNT(table.id), due_at, failed_since)
     return [QueuedGroup(*row) for row in fetch_rows(database, query.group_by(*key))]
 
 

@@ -49,6 +49,7 @@ from zmqchat.store.outbound.event_queue import (
     CHANNEL_EDIT,
     IS_CHANNEL_ANSWER,
     MAX_AGE_MS,
+    MAX_NOTICE_AGE_MS,
     read_rows,
 )
 
@@ -73,6 +74,7 @@ class QueuedAnswer(NamedTuple):
     is_automatic: bool  # by a bot, or a reminder
     is_claimed: bool
     is_to_former_address: bool = False
+    is_notice: bool = False
 
 
 def get_kind(customer: str) -> str:
@@ -207,16 +209,17 @@ def read(database: Database, customer: str, messages: Mapping[int, Message]) -> 
     attempts = delivery_states.find_next_attempts(database, customer, get_kind(customer), seqs)
     is_by_system = author == SYSTEM_AUTHOR.account
     is_automatic = is_by_system | UserTable.is_bot | (UserTable.role == Role.BOT)
+    columns = (MessageTable.seq, is_automatic, EventTable.target, MessageTable.is_agent_notice)
     query = (
-        EventTable.select(EventTable.id, MessageTable.seq, is_automatic, EventTable.target)
+        EventTable.select(EventTable.id, *columns)
         .join(MessageTable, on=EventTable.about == MessageTable.id)
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == author)
         .where(EventTable.id.in_(list(messages)))
     )
     answers, former = [], routes.filter_former(database, customer, found.values())
-    for row, seq, auto, claim in fetch_rows(database, query.order_by(EventTable.id)):
+    for row, seq, auto, claim, notice in fetch_rows(database, query.order_by(EventTable.id)):
         route = found.get(seq, ReplyRoute())
-        flags = (bool(auto), bool(claim), route in former)
+        flags = (bool(auto), bool(claim), route in former, bool(notice))
         if auto and messages[row].agent is None:  # unlike a bot's answer; see RFC 3834
             route = replace(route, copies=())
         answers.append(QueuedAnswer(row, messages[row], route, attempts[seq], *flags))
@@ -367,7 +370,9 @@ def list_stranded(
     They are grouped by customer, and by the reason for `give_up`.
     """
     table, stranded = EventTable, dict[tuple[str, FailureReason | None], list[int]]()
-    is_expired = table.at < believed_date.expiry_time_ms(database, now_ms) - MAX_AGE_MS
+    expiry_ms = believed_date.expiry_time_ms(database, now_ms)
+    is_expired = table.at < expiry_ms - MAX_AGE_MS
+    is_expired &= ~MessageTable.is_agent_notice | (table.at < expiry_ms - MAX_NOTICE_AGE_MS)
     is_foreign = table.receiver.not_in(list(channels)) & (table.at < now_ms - NEW_CHANNEL_MS)
     query = _select_queued(ConversationTable.customer, table.id, table.receiver).where(
         DeliveryStateTable.state == str(DeliveryState.QUEUED), is_expired | is_foreign

@@ -3,6 +3,9 @@
 Each conversation's events are delivered in order, so a failure delays that conversation's later
 events. Retries use exponential backoff. Events that keep failing for `MAX_AGE_MS` are discarded;
 that period restarts when a paused receiver resumes.
+
+Notices (mail to many) are delivered after other events, and expire after `MAX_NOTICE_AGE_MS`. A
+conversation that also has another event is treated like any other.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -42,6 +45,7 @@ from zmqchat.store.models import (
 )
 
 MAX_AGE_MS = 24 * 3600 * 1000
+MAX_NOTICE_AGE_MS = 7 * 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 MAX_DEFERRAL_MS = 30 * 60_000  # the longest delay that a sender chooses
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
@@ -55,6 +59,13 @@ _QUEUE_COLUMNS = (EventTable.id, EventTable.at, EventTable.tries, EventTable.kin
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 
 
+def is_notice(event: Any = EventTable) -> Any:
+    """Match the events that send a message of ``/api/notices`` to its customer."""
+    message = MessageTable.alias()
+    notices = message.select(message.id).where(message.id == event.about, message.is_agent_notice)
+    return (event.kind == str(EventKind.ANSWER)) & fn.EXISTS(notices)
+
+
 class QueuedEvent(NamedTuple):
     """An event awaiting delivery."""
 
@@ -63,6 +74,7 @@ class QueuedEvent(NamedTuple):
     tries: int  # failed attempts
     kind: str
     event: webhooks.Event | None = None  # None if not read, or if its subject has been deleted
+    is_notice: bool = False  # False if not read
 
 
 class DeliveryFailure(NamedTuple):
@@ -71,6 +83,7 @@ class DeliveryFailure(NamedTuple):
     conversation: int
     row: int  # the id of the failed event
     tries: int  # failed attempts, including this one
+    only_rows: Sequence[int] = ()  # the events to postpone, if not all of the conversation's
 
 
 class Deferral(NamedTuple):
@@ -78,29 +91,51 @@ class Deferral(NamedTuple):
 
     conversation: int
     delay_ms: int
+    only_rows: Sequence[int] = ()  # as in `DeliveryFailure`
 
 
 def due_conversations(
-    database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
+    database: Database,
+    receiver: str,
+    now_ms: int,
+    in_flight: Collection[int],
+    limit: int,
+    max_notices: int | None = None,
 ) -> list[int]:
     """Return the row ids of conversations with events that are due.
 
-    Conversations that are ``in_flight``, or backing off after a failure, are omitted.
+    Conversations that are ``in_flight``, or backing off after a failure, are omitted. Those with
+    only notices come last, and at most ``max_notices`` of them.
     """
     omitted = list(in_flight) or [0]  # no row has this id; an empty list would omit all
-    return [row for (row,) in _select_due(database, receiver, now_ms, omitted, limit)]
+    due = _select_due(database, receiver, now_ms, omitted, limit)
+    personal = [row for row, notice in due if not notice]
+    if len(personal) < len(due) == limit:  # the notices may hide further events
+        personal = [row for row, _ in _select_personal(database, receiver, now_ms, omitted, limit)]
+    notices = [row for row, notice in due if notice and row not in personal]
+    return [*personal, *notices[:max_notices]][:limit]
+
+
+@PreparedQuery
+def _select_personal(receiver: str, now_ms: int, omitted: list[int], limit: int) -> Any:
+    return _build_due(receiver, now_ms, omitted, limit).where(~is_notice())
 
 
 @PreparedQuery
 def _select_due(receiver: str, now_ms: int, omitted: list[int], limit: int) -> Any:
+    return _build_due(receiver, now_ms, omitted, limit)
+
+
+def _build_due(receiver: str, now_ms: int, omitted: list[int], limit: int) -> Any:
     other = EventTable.alias()
     in_backoff = other.select(other.id).where(
         other.conversation == EventTable.conversation,
         other.receiver == receiver,
         other.due_at > now_ms,
         other.tries > 0,
+        ~is_notice(other),  # a new answer does not wait for a notice's next attempt
     )
-    query = EventTable.select(EventTable.conversation).distinct()
+    query = EventTable.select(EventTable.conversation, is_notice()).distinct()
     query = query.where(
         EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(in_backoff)
     )
@@ -112,12 +147,18 @@ def count(database: Database, receiver: str) -> int:
 
 
 def read_due(
-    database: Database, receiver: str, now_ms: int, in_flight: Collection[int], limit: int
+    database: Database,
+    receiver: str,
+    now_ms: int,
+    in_flight: Collection[int],
+    limit: int,
+    max_notices: int | None = None,
 ) -> dict[int, list[QueuedEvent]]:
     """Return the oldest events of each of the `due_conversations`."""
+    due = due_conversations(database, receiver, now_ms, in_flight, limit, max_notices)
     oldest = {
         conversation: _select_oldest(database, receiver, conversation, BATCH_EVENTS)
-        for conversation in due_conversations(database, receiver, now_ms, in_flight, limit)
+        for conversation in due
     }
     events = read_rows(database, [row for rows in oldest.values() for row, *_ in rows])
     return {
@@ -157,6 +198,7 @@ class _EventRow(NamedTuple):
     at_ms: int
     tries: int
     kind: EventKind
+    is_notice: int
     about: Any  # the id of the event's message, rating or delivery state, or None
     display_name: str | None
     customer: str
@@ -166,7 +208,7 @@ class _EventRow(NamedTuple):
 @PreparedQuery
 def _select_events(rows: list[int]) -> Any:
     customer = UserTable.name == ConversationTable.customer
-    columns = (EventTable.about, UserTable.display_name, ConversationTable.customer)
+    columns = (is_notice(), EventTable.about, UserTable.display_name, ConversationTable.customer)
     query = EventTable.select(*_QUEUE_COLUMNS, *columns, *CASE_ROW)
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     return query.where(EventTable.id.in_(rows))
@@ -186,7 +228,7 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
     labelled = {row.customer for row in found if row.kind == EventKind.CASE}
     labels = topics.read_label_names(database, labelled)
     queued = []
-    for row_id, at_ms, tries, kind, about, display_name, name, case_row in found:
+    for row_id, at_ms, tries, kind, notice, about, display_name, name, case_row in found:
         case = make_case(*case_row)
         message = messages.get(about) if kind in _MESSAGE_KINDS else None
         rating = ratings.get(about) if kind == EventKind.RATED else None
@@ -209,7 +251,8 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
             labels=_describe_labels(labels[name], case) if kind == EventKind.CASE else None,
         )
         is_complete = about is None or any((message, rating, delivery))
-        queued.append(QueuedEvent(row_id, at_ms, tries, kind, event if is_complete else None))
+        content = event if is_complete else None
+        queued.append(QueuedEvent(row_id, at_ms, tries, kind, content, bool(notice)))
     return queued
 
 
@@ -252,14 +295,19 @@ def record_results(
         database = transactions.database
         for batch in batched(delivered):
             _delete_events(database, list(batch))
-        for conversation, row, tries in failures:
+        for conversation, row, tries, only_rows in failures:
             new_tries = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
             update = EventTable.update(due_at=now_ms + backoff_ms(tries), tries=new_tries)
-            affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
-            update.where(affected).execute(database)
-        for conversation, delay_ms in deferrals:
-            affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
-            EventTable.update(due_at=now_ms + delay_ms, tries=0).where(affected).execute(database)
+            update.where(_is_affected(receiver, conversation, only_rows)).execute(database)
+        for conversation, delay_ms, only_rows in deferrals:
+            update = EventTable.update(due_at=now_ms + delay_ms, tries=0)
+            update.where(_is_affected(receiver, conversation, only_rows)).execute(database)
+
+
+def _is_affected(receiver: str, conversation: int, only_rows: Sequence[int]) -> Any:
+    if only_rows:
+        return EventTable.id.in_(list(only_rows))
+    return (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
 
 
 @PreparedQuery
@@ -307,11 +355,13 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
 
     ``display_name`` is the name of the receiver in that entry.
     """
-    cutoff_ms = believed_date.read_expiry_time_ms(transactions) - MAX_AGE_MS
+    expiry_ms = believed_date.read_expiry_time_ms(transactions)
+    cutoff_ms = expiry_ms - MAX_AGE_MS
     if int(key_values.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
     # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.
     may_discard = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
+    may_discard &= ~is_notice() | (EventTable.at < expiry_ms - MAX_NOTICE_AGE_MS)
     where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & may_discard
     where &= ~IS_CHANNEL_ANSWER  # `channel_answers.give_up` ends these, with a delivery state
     if not (rows := int(EventTable.select().where(where).bind(transactions.reader).count())):

@@ -111,3 +111,12 @@ def test_a_service_can_delay_one_customer_or_all():
     assert (pacer.take("zoe", 110), pacer.take("max", 110)) == (20, 0)
     pacer.hold(None, 110, float("inf"))
     assert pacer.take("max", 110) == pacing.MAX_HOLD_S
+
+
+def test_an_answer_gets_the_next_turn_before_a_notice():
+    pacer = pacing.Pacer(Pace(account_interval_s=1))
+    assert [pacer.take(name, now, is_notice=True) for name, now in [("a", 9), ("b", 10)]] == [0, 0]
+    assert pacer.take("zoe", 10.5) == 0.5
+    assert (pacer.take("c", 11, is_notice=True), pacer.take("zoe", 11)) == (2, 0)
+    pacer.hold(None, 20, 30)
+    assert (pacer.take("c", 50, is_notice=True), pacer.take("zoe", 50)) == (2, 0)

@@ -116,11 +116,15 @@ class MailboxOrigin(MailOrigin):
         return json.dumps([letter.id, to, self.copies, subject, texts, files])
 
     async def send(
-        self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int, file_bytes: int
+        self,
+        build: Callable[[], Awaitable[OutgoingMail]],
+        priority: Priority,
+        at_ms: int,
+        file_bytes: int,
     ) -> MailResult:
         result = await self.gateway.send(
             build,
-            Priority.NORMAL,
+            priority,
             at_ms,
             before_data=self._check,
             before_commit=self._record,

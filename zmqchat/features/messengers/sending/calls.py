@@ -16,7 +16,7 @@ from zmqchat.features.messengers.interface.errors import (
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.features.messengers.sending.pacing import Pacer
 from zmqchat.outbound.channels.channel import HandoverResult
-from zmqchat.outbound.gate import Gate
+from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.reporting import Reporter
 from zmqchat.outbound.results import SendResult
 from zmqchat.outbound.sender import MAX_CONCURRENT
@@ -46,7 +46,10 @@ class MessengerCalls:
         self._has_failed = False  # since the last success
 
     async def in_turn(
-        self, customer: str, work: Callable[[], Awaitable[HandoverResult]]
+        self,
+        customer: str,
+        work: Callable[[], Awaitable[HandoverResult]],
+        priority: Priority = Priority.NORMAL,
     ) -> HandoverResult:
         """Run ``work`` when the customer can get a message, or ask for a later attempt."""
         if not self._context.config.enabled:
@@ -54,9 +57,10 @@ class MessengerCalls:
         if self._context.problem:  # its capabilities may be wrong too
             return RETRY
         # Only wait for a pause to end. As the only probe, a slow customer would delay all others.
-        async with self.gate.enter():
+        async with self.gate.enter(priority):
             pass
-        while wait_s := self._pacer.take(customer, time.monotonic()):
+        is_notice = priority is Priority.NOTICE
+        while wait_s := self._pacer.take(customer, time.monotonic(), is_notice=is_notice):
             if wait_s > MAX_SLEEP_S:
                 return _after(wait_s)
             await asyncio.sleep(wait_s)

@@ -72,7 +72,7 @@ class MessengerChannel:
             async with self._store.file_budget.reserve(size):  # before the plan and the claim
                 return await self._send_next(handover)
 
-        return await self._calls.in_turn(customer, send_within_budget)
+        return await self._calls.in_turn(customer, send_within_budget, handover.priority)
 
     async def _send_next(self, handover: Handover) -> HandoverResult:
         answers = handover.answers

@@ -1,0 +1,118 @@
+"""Decides whether a mail provider has room for a notice. All nodes share these records.
+
+Notices wait while personal mail awaits a retry. After a sending limit, they use at most half of
+what the provider had accepted in the day before it, in any 24 hours.
+
+A refusal does not reliably name its period, so every limit is first taken for a daily one. It is
+forgotten if the provider exceeds it within `TRIAL_MS`, as with a limit per minute or per hour.
+"""
+
+from typing import Any, NamedTuple
+
+from peewee import fn
+
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery, insert_row
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.models.sending_limits import AcceptedMailTable, SendingLimitTable
+from zmqchat.store.outbound.event_queue import MAX_BACKOFF_MS, MAX_NOTICE_AGE_MS
+
+DAY_MS = 24 * 3600 * 1000
+TRIAL_MS = 2 * 3600 * 1000
+LIMIT_LIFETIME_MS = MAX_NOTICE_AGE_MS
+RETRY_WAIT_MS = MAX_BACKOFF_MS + 120_000  # by then, refused mail has had its next attempt
+FOLLOW_UP_MS = 5000  # after personal mail is accepted, the rest of it is retried in this time
+
+
+class _Limit(NamedTuple):
+    """A row of `SendingLimitTable`, with 0 for null."""
+
+    reached_at: int = 0
+    accepted: int = 0
+    notices_due_at: int = 0
+
+    def applies(self, now_ms: int) -> bool:
+        return self.accepted > 0 and now_ms < self.reached_at + LIMIT_LIFETIME_MS
+
+    def is_on_trial(self, now_ms: int) -> bool:
+        return now_ms < self.reached_at + TRIAL_MS
+
+
+def has_room_for_notice(database: Database, provider: str, now_ms: int) -> bool:
+    limit = _read(database, provider)
+    if now_ms < limit.notices_due_at:
+        return False
+    if not limit.applies(now_ms):
+        return True
+    # During the trial, earlier notices do not count, or none could show that the limit has ended.
+    since_ms = limit.reached_at if limit.is_on_trial(now_ms) else now_ms - DAY_MS
+    return _count(database, provider, since_ms, only_notices=True) < max(1, limit.accepted // 2)
+
+
+def has_accepted_after(database: Database, provider: str, at_ms: int) -> bool:
+    """Whether the provider has accepted an e-mail whose submission began after this time."""
+    return _count(database, provider, at_ms) > 0
+
+
+def record_accepted(
+    transactions: Transactions, provider: str, started_ms: int, *, is_notice: bool
+) -> None:
+    database = transactions.database
+    with transactions.write() as now_ms:
+        _delete_expired.defer(database, now_ms - DAY_MS)
+        values = {"provider": provider, "at": started_ms, "is_notice": is_notice}
+        insert_row(database, AcceptedMailTable, values)
+        limit = _read(database, provider)
+        is_on_trial = limit.is_on_trial(now_ms)
+        if is_on_trial and _count(database, provider, now_ms - DAY_MS) > limit.accepted:
+            _update(database, provider, reached_at=None, accepted=None)
+        if not is_notice and limit.notices_due_at > now_ms + FOLLOW_UP_MS:
+            _update(database, provider, notices_due_at=now_ms + FOLLOW_UP_MS)
+
+
+def record_refused(
+    transactions: Transactions, provider: str, *, holds_notices: bool, is_limit: bool
+) -> None:
+    """Record a refusal. It ``holds_notices`` if it concerns personal mail that is retried."""
+    database = transactions.database
+    with transactions.write() as now_ms:
+        SendingLimitTable.insert(provider=provider).on_conflict_ignore().execute(database)
+        if holds_notices:
+            _update(database, provider, notices_due_at=now_ms + RETRY_WAIT_MS)
+        if is_limit and not _read(database, provider).applies(now_ms):
+            accepted = _count(database, provider, now_ms - DAY_MS)
+            _update(database, provider, reached_at=now_ms, accepted=accepted)
+
+
+def _read(database: Database, provider: str) -> _Limit:
+    rows = _select_limit(database, provider)
+    return _Limit(*(value or 0 for value in rows[0])) if rows else _Limit()
+
+
+@PreparedQuery
+def _select_limit(provider: str) -> Any:
+    table = SendingLimitTable
+    query = table.select(table.reached_at, table.accepted, table.notices_due_at)
+    return query.where(table.provider == provider)
+
+
+def _update(database: Database, provider: str, **values: int | None) -> None:
+    table = SendingLimitTable
+    table.update(values).where(table.provider == provider).execute(database)
+
+
+def _count(database: Database, provider: str, since_ms: int, *, only_notices: bool = False) -> int:
+    ((mails, notices),) = _select_counts(database, provider, since_ms)
+    return int((notices or 0) if only_notices else mails)
+
+
+@PreparedQuery
+def _select_counts(provider: str, since_ms: int) -> Any:
+    table = AcceptedMailTable
+    query = table.select(fn.COUNT(table.id), fn.SUM(table.is_notice))
+    return query.where(table.provider == provider, table.at > since_ms)
+
+
+@PreparedQuery
+def _delete_expired(before_ms: int) -> Any:
+    return AcceptedMailTable.delete().where(AcceptedMailTable.at <= before_ms)
