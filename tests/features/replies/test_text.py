@@ -1,5 +1,7 @@
 """Rendering and searching the texts of replies."""
 
+import random
+
 import pytest
 
 from zmqchat.features.replies import article_text, words
@@ -47,3 +49,19 @@ def test_search(queries, names):
 def test_the_score_is_the_share_of_the_query():
     assert words.rank(REPLIES, "sizes")[0][1] == 1
     assert words.rank(REPLIES, "giraffe sizes")[0][1] == 0.5
+
+
+def test_results_do_not_depend_on_the_libraries_searched_before(monkeypatch):
+    chance = random.Random(0)
+    terms = ["delivery", "deliveries", "delivrey", "return", "returns", "size", "giraffe", "退货"]
+    library, searches = {}, []
+    monkeypatch.setattr(words, "_indexes", [])
+    for _ in range(200):
+        name = chance.choice("abcdef")
+        library[name] = Reply.from_texts(name, {"en": " ".join(chance.sample(terms, 2))})
+        among = [reply for reply in library.values() if chance.random() < 0.8]
+        query = " ".join(chance.sample(terms, 3))
+        searches.append((among, query, words.rank(among, query)))
+    for among, query, found in searches:
+        words._indexes.clear()
+        assert words.rank(among, query) == found

@@ -47,7 +47,7 @@ class Library:
             if self._is_loaded and revision == self._revision:
                 return
             with reading_as(Urgency.ACTION):  # customers wait for this lock too
-                replies = await self._store.read(queries.read)
+                replies = await self._store.read(queries.read, self._replies)
                 sections = await self._store.read(queries.read_sections)
             if sections != self._sections:
                 self._sections = sections

@@ -8,7 +8,7 @@ import re
 import threading
 import unicodedata
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from zmqchat.features.replies.article_text import replace_variable_parts, to_plain
 from zmqchat.features.replies.records import Reply
@@ -59,17 +59,18 @@ def rank(replies: Sequence[Reply], query: str) -> list[tuple[Reply, float]]:
     terms = list(dict.fromkeys(split(query[:MAX_QUERY_CHARS])))[:MAX_QUERY_TERMS]
     if not terms or not replies:
         return []
-    index = _get_index(tuple(map(_searched_texts, replies)))
-    scores: dict[int, float] = defaultdict(float)
+    index = _get_index({reply.name: _searched_texts(reply) for reply in replies})
+    scores: dict[str, float] = defaultdict(float)
     total = 0.0
     for term in terms:
         matches = index.find(term)
         rarity = math.log(1 + len(replies) / max(len(matches), 1))
         total += rarity
-        for number, weight in matches.items():
-            scores[number] += rarity * weight
-    best = sorted(scores, key=lambda number: (-scores[number], number))
-    return [(replies[number], scores[number] / total) for number in best]
+        for name, weight in matches.items():
+            scores[name] += rarity * weight
+    found = [reply for reply in replies if reply.name in scores]
+    found.sort(key=lambda reply: -scores[reply.name])
+    return [(reply, scores[reply.name] / total) for reply in found]
 
 
 _Searched = tuple[tuple[str, ...], tuple[str, ...]]  # titles and questions; texts
@@ -89,17 +90,46 @@ def _weigh_terms(titles: Sequence[str], texts: Sequence[str]) -> dict[str, float
 
 
 class _ReplyIndex:
-    def __init__(self, replies: tuple[_Searched, ...]) -> None:
-        self._postings: dict[str, dict[int, float]] = defaultdict(dict)
-        for number, (titles, texts) in enumerate(replies):
-            for term, weight in _weigh_terms(titles, texts).items():
-                self._postings[term][number] = weight
-        self.size = sum(map(len, self._postings.values()))
-        # A word with one typo shares its first or its second half with the correct word.
-        self._forwards = sorted(self._postings)
-        self._backwards = sorted(term[::-1] for term in self._postings)
+    """The terms of some replies. It never changes once it is built, so a search needs no lock."""
 
-    def find(self, term: str) -> dict[int, float]:
+    def __init__(self) -> None:
+        self.replies: Mapping[str, _Searched] = {}  # by name
+        self.size = 0
+        self._postings: dict[str, dict[str, float]] = {}
+        # A word with one typo shares its first or its second half with the correct word.
+        self._forwards: list[str] = []
+        self._backwards: list[str] = []
+
+    def count_differences(self, replies: Mapping[str, _Searched]) -> int:
+        return len(_subtract(self.replies, replies)) + len(_subtract(replies, self.replies))
+
+    def derive(self, replies: Mapping[str, _Searched]) -> _ReplyIndex:
+        """Return the index of other replies. It parses only those that differ."""
+        changed: dict[str, dict[str, float]] = {}
+
+        def edit(term: str) -> dict[str, float]:
+            if term not in changed:
+                changed[term] = self._postings.get(term, {}).copy()
+            return changed[term]
+
+        for name in _subtract(self.replies, replies):
+            for term in _weigh_terms(*self.replies[name]):
+                del edit(term)[name]
+        for name in _subtract(replies, self.replies):
+            for term, weight in _weigh_terms(*replies[name]).items():
+                edit(term)[name] = weight
+        added = [term for term in changed if term not in self._postings]
+        removed = [term for term, weights in changed.items() if not weights]
+        index = _ReplyIndex()
+        index.replies, index._postings = replies, self._postings | changed
+        for term in removed:
+            del index._postings[term]
+        index.size = sum(map(len, index._postings.values()))
+        index._forwards = _edit_sorted(self._forwards, added, removed)
+        index._backwards = _edit_sorted(self._backwards, _reverse(added), _reverse(removed))
+        return index
+
+    def find(self, term: str) -> dict[str, float]:
         """Return the weight of a term in each reply that contains it or a similar one."""
         found = dict(self._postings.get(term, {}))
         if len(term) < 3 or term.isdigit():
@@ -107,23 +137,45 @@ class _ReplyIndex:
         by_ending = (other[::-1] for other in _neighbours(self._backwards, term[::-1]))
         for other in {*_neighbours(self._forwards, term), *by_ending}:
             if similarity := _similarity(term, other, may_be_typo=term not in self._postings):
-                for number, weight in self._postings[other].items():
-                    found[number] = max(found.get(number, 0), weight * similarity)
+                for name, weight in self._postings[other].items():
+                    found[name] = max(found.get(name, 0), weight * similarity)
         return found
 
 
-_indexes: dict[tuple[_Searched, ...], _ReplyIndex] = {}  # the least recently used one first
+def _subtract(replies: Mapping[str, _Searched], others: Mapping[str, _Searched]) -> list[str]:
+    return [name for name, texts in replies.items() if others.get(name) != texts]
+
+
+def _reverse(terms: Iterable[str]) -> list[str]:
+    return [term[::-1] for term in terms]
+
+
+def _edit_sorted(terms: list[str], added: list[str], removed: list[str]) -> list[str]:
+    edited = sorted(terms + added) if added else terms.copy()
+    for term in removed:
+        del edited[bisect.bisect_left(edited, term)]
+    return edited
+
+
+_indexes: list[_ReplyIndex] = []  # the least recently used one first
 _index_lock = threading.Lock()
 
 
-def _get_index(replies: tuple[_Searched, ...]) -> _ReplyIndex:
+def _get_index(replies: Mapping[str, _Searched]) -> _ReplyIndex:
     with _index_lock:
-        index = _indexes.pop(replies) if replies in _indexes else _ReplyIndex(replies)
-        _indexes[replies] = index
-        for oldest in list(_indexes)[:-_MIN_INDEXES]:
-            size = sum(one.size for one in _indexes.values())
-            if len(_indexes) > _MAX_INDEXES or size > _MAX_POSTINGS:
-                del _indexes[oldest]
+        if index := next((one for one in reversed(_indexes) if one.replies == replies), None):
+            _indexes.remove(index)
+            index.replies = replies  # equal, but identical strings compare faster
+        else:
+            bases = (_ReplyIndex(), *_indexes)
+            index = min(bases, key=lambda one: one.count_differences(replies)).derive(replies)
+            # An index of the same replies has their texts from before an edit.
+            _indexes[:] = [one for one in _indexes if one.replies.keys() != replies.keys()]
+        _indexes.append(index)
+        while len(_indexes) > _MIN_INDEXES and (
+            len(_indexes) > _MAX_INDEXES or sum(one.size for one in _indexes) > _MAX_POSTINGS
+        ):
+            del _indexes[0]
         return index
 
 

@@ -110,7 +110,8 @@ class Learner:
     async def _load_replies(self) -> bool:
         replies = await self._services.component(Library).read()
         if replies is not self._matcher.replies:
-            self._matcher, self._newest_id = await asyncio.to_thread(ReplyMatcher, replies), 0
+            self._matcher = await asyncio.to_thread(ReplyMatcher, replies, self._matcher)
+            self._newest_id = 0
             texts = sorted((reply.key, *sorted(reply.texts.values())) for reply in replies)
             self._texts_hash = await asyncio.to_thread(lambda: digest(repr(texts)))
         return bool(replies)

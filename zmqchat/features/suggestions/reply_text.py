@@ -1,5 +1,6 @@
 """Compares the texts of replies with messages, by their words."""
 
+import itertools
 import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Sequence
@@ -21,19 +22,26 @@ def fixed_text(text: str) -> str:
 
 
 class ReplyMatcher:
-    """Recognises a reply in an answer, also with a greeting or a few changed words."""
+    """Recognises a reply in an answer, also with a greeting or a few changed words.
 
-    def __init__(self, replies: Sequence[Reply]) -> None:
+    Texts that the ``previous`` matcher knows are not parsed again.
+    """
+
+    def __init__(self, replies: Sequence[Reply], previous: ReplyMatcher | None = None) -> None:
         self.replies = replies
-        self._texts = [
-            (reply, frozenset(words.split(fixed_text(text))))
+        known = previous.terms_by_text if previous else {}
+        self.terms_by_text: dict[str, frozenset[str]] = {
+            text: known[text] if text in known else frozenset(words.split(fixed_text(text)))
             for reply in replies
             for text in reply.texts.values()
+        }
+        self._texts = [
+            (reply, self.terms_by_text[text]) for reply in replies for text in reply.texts.values()
         ]
-        counts = Counter(term for _, terms in self._texts for term in terms)
+        counts = Counter(itertools.chain.from_iterable(terms for _, terms in self._texts))
         self._by_term: dict[str, list[int]] = defaultdict(list)
         for number, (_, terms) in enumerate(self._texts):
-            for term in sorted(terms, key=lambda term: (counts[term], term))[:_INDEXED_TERMS]:
+            for term in sorted(sorted(terms), key=counts.__getitem__)[:_INDEXED_TERMS]:
                 self._by_term[term].append(number)
 
     def find(self, answer: str) -> Reply | None:
