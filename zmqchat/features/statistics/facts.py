@@ -13,11 +13,12 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any, Literal
 
 import msgspec
-from peewee import JOIN, SQL, Case, Value, fn
+from peewee import SQL, Case, Value, fn
 
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
+from zmqchat.features.statistics.topic_labels import TopicLabels
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_history, topics, wait_marks
@@ -31,7 +32,6 @@ from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
     EndedWaitTable,
-    TopicLabelTable,
     TopicTable,
     UserTable,
     fetch_rows,
@@ -176,9 +176,11 @@ def read(
     began_before: int | None = None,
 ) -> Iterator[list[Fact]]:
     """Yield batches of these kinds of facts. They have their labels only if ``by`` is "label"."""
-    stored = _read_stored(database, period, kinds, by, began_before)
+    stored = _read_stored(database, period, kinds, began_before)
     cutoff_ms = period.cutoff_ms() if period.lag_days else math.inf
     for batch in stored:
+        if by == "label" and batch:
+            _add_labels(database, batch)
         marked = [fact for fact in batch if fact.has_marks and fact.kind not in RATINGS]
         clock = WaitClock(wait_marks.read(database, {fact.customer for fact in marked}))
         for fact in marked:
@@ -192,6 +194,19 @@ def read(
             if fact.kind is FactKind.OTHER_END and fact.since == fact.stored_since:
                 fact.is_thanks = fact.is_late() and _had_only_thanks(database, fact)
         yield [fact for fact in batch if fact.at <= cutoff_ms]
+
+
+def _add_labels(database: Database, batch: list[Fact]) -> None:
+    """A rating belongs to the last topic before it, however long ago that has ended."""
+    times = [fact.at for fact in batch]
+    first_ms = 0 if any(fact.kind in RATINGS for fact in batch) else min(times)
+    found = TopicLabels(database, {fact.conversation for fact in batch}, first_ms, max(times))
+    for fact in batch:
+        if fact.kind is FactKind.TOPIC:
+            fact.labels = found.of_topic(fact.id)
+        else:
+            is_rating = fact.kind in RATINGS
+            fact.labels = found.at_time(fact.conversation, fact.at, may_have_ended=is_rating)
 
 
 def _had_only_thanks(database: Database, fact: Fact) -> bool:
@@ -237,7 +252,6 @@ def _read_stored(
     database: Database,
     period: Period,
     kinds: Collection[FactKind],
-    by: Grouping | None,
     began_before: int | None,
 ) -> Iterator[list[Fact]]:
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
@@ -261,7 +275,7 @@ def _read_stored(
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for fact_kind, (source, row_id, since, condition) in past.items():
         if fact_kind in kinds:
-            query = _select(source, period, by, fact_kind, row_id, since).where(condition)
+            query = _select(source, period, fact_kind, row_id, since).where(condition)
             if began_before is not None:
                 query = query.where(_may_begin_before(since, began_before))
             read_between = _prepare_range(query, source.timestamp)
@@ -270,14 +284,12 @@ def _read_stored(
                 yield _to_facts(read_between(database, start, end - 1), rules_at)
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
-            yield _read_running(database, source, period, by)
+            yield _read_running(database, source, period)
 
 
-def _read_running(
-    database: Database, source: ReportSource, period: Period, by: Grouping | None
-) -> list[Fact]:
+def _read_running(database: Database, source: ReportSource, period: Period) -> list[Fact]:
     row_id = ConversationTable.id
-    query = _select(source, period, by, FactKind.WAITING, row_id, sources.question_time())
+    query = _select(source, period, FactKind.WAITING, row_id, sources.question_time())
     running = _to_facts(fetch_rows(database, query), lambda _: period.deadlines)
     # The last message rules out thanks for most waits, without a query for each.
     last_texts = source.select(period.scope).select(row_id, sources.last_customer_text())
@@ -300,35 +312,21 @@ def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
 
 
 def _to_facts(rows: Iterable[tuple[Any, ...]], rules_at: past_rules.RulesAt) -> list[Fact]:
-    """Merge the rows of `_select`, which repeats a fact for each of its labels."""
-    found: dict[int, Fact] = {}
-    for kind, row_id, since, at, *columns, label in rows:
+    found = []
+    for kind, row_id, since, at, *columns in rows:
         if since is None and kind == FactKind.WAITING:
             continue  # only a reminder has queued the case
-        if row_id not in found:
-            start = at if since is None else since  # a topic may have no question
-            found[row_id] = fact = Fact(
-                _KINDS[kind], rules_at(at), row_id, start, start, at, *columns
-            )
-            fact.is_timed = fact.is_timed and since is not None
-            fact.hours_site = fact.site or fact.rules.get_site(fact.customer)
-        if label is not None:
-            found[row_id].labels += (str(label),)
-    return list(found.values())
+        start = at if since is None else since  # a topic may have no question
+        fact = Fact(_KINDS[kind], rules_at(at), row_id, start, start, at, *columns)
+        fact.is_timed = fact.is_timed and since is not None
+        fact.hours_site = fact.site or fact.rules.get_site(fact.customer)
+        found.append(fact)
+    return found
 
 
-def _select(
-    source: ReportSource,
-    period: Period,
-    by: Grouping | None,
-    kind: FactKind,
-    row_id: Any,
-    since: Any,
-) -> Any:
+def _select(source: ReportSource, period: Period, kind: FactKind, row_id: Any, since: Any) -> Any:
     scope = period.scope
     query = source.select(scope)
-    if by == "label":
-        query = query.join(TopicLabelTable, JOIN.LEFT_OUTER, TopicLabelTable.topic == source.topic)
     agent = source.agent if scope.per_agent else SQL("NULL")
     conversation = ConversationTable.id, ConversationTable.customer
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
@@ -351,5 +349,4 @@ def _select(
         source.snoozed_at,
         wait_marks.has_any(),
         source.target_team,
-        TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

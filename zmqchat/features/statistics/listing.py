@@ -8,7 +8,7 @@ from typing import Any, Literal, NamedTuple
 import msgspec
 from peewee import fn
 
-from zmqchat.features.statistics import facts
+from zmqchat.features.statistics import facts, sources
 from zmqchat.features.statistics.facts import (
     QUESTIONS,
     RATINGS,
@@ -218,9 +218,8 @@ def _excerpt(fact: Fact) -> Any:
     if fact.kind in RATINGS:
         return entry.select(fn.SUBSTR(entry.msg, 1, MAX_EXCERPT_CHARS)).where(entry.id == fact.id)
     earlier = message.select(fn.SUBSTR(message.msg, 1, MAX_EXCERPT_CHARS)).where(
-        message.conversation == fact.conversation,
+        sources.is_sent_until(fact.conversation, max(fact.since, fact.stored_since)),
         # COALESCE avoids the index on author, whose rows would need sorting.
         fn.COALESCE(message.author, "") == ConversationTable.customer,
-        message.create_time <= max(fact.since, fact.stored_since),
     )
     return earlier.order_by(message.seq.desc()).limit(1)

@@ -37,11 +37,12 @@ def _is_closed_as_spam(is_in_topic: Any) -> Any:
         later.id + 0 > _CLOSING.id,  # this and COALESCE leave only the index on conversation
         fn.COALESCE(later.kind, "") == str(CaseAction.UNBLOCK),
     )
-    topics = _TOPIC.select(_TOPIC.id).join(_CLOSING, on=_CLOSING.id == _TOPIC.entry + 0)
+    # "+ 0" makes the database start from the closings as spam. Most conversations have none.
+    topics = _CLOSING.select(_TOPIC.id).join(_TOPIC, on=_TOPIC.entry == _CLOSING.id + 0)
+    is_own = _CLOSING.conversation == ConversationTable.id
     is_spam = _CLOSING.added_reason == str(ClosingReason.SPAM)
     stands = (fn.COALESCE(_CLOSING.kind, "") == str(CaseAction.DONE)) & ~_is_found(unblocks)
-    found = topics.where(_TOPIC.conversation == ConversationTable.id, is_in_topic, is_spam, stands)
-    return _is_found(found)
+    return _is_found(topics.where(is_own, is_spam, is_in_topic, stands))
 
 
 def _is_found(numbers: Any) -> Any:

@@ -18,7 +18,7 @@ def follows_entry(at: Any) -> Any:
     entry = CaseEntryTable.alias()
     later = entry.select(entry.id).where(
         entry.conversation == MessageTable.conversation,
-        entry.create_time + 0 == at,  # "+ 0" avoids its index
+        entry.create_time == at,
         entry.seq >= MessageTable.seq,
     )
     return ~fn.EXISTS(later)

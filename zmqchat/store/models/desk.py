@@ -55,7 +55,12 @@ class CaseEntryTable(Table):
     seq = peewee.BigIntegerField(null=True)
 
     class Meta:
-        indexes = ((("kind", "create_time"), False), (("kind", "seq"), False))
+        indexes = (
+            (("kind", "create_time"), False),
+            (("kind", "seq"), False),
+            (("added_reason", "conversation"), False),
+            (("create_time", "conversation"), False),
+        )
 
 
 class CaseReferenceTable(Table):

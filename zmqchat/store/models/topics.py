@@ -29,7 +29,10 @@ class TopicTable(Table):
     team = no_names(peewee.CharField(32, null=True))  # the conversation's team when the topic ended
 
     class Meta:
-        indexes = ((("conversation", "first_seq"), True),)
+        indexes = (
+            (("conversation", "first_seq"), True),
+            (("conversation", "started_at", "first_seq"), False),
+        )
 
 
 class TopicLabelTable(Table):
