@@ -25,6 +25,15 @@ _TABLE = str.maketrans(
 )
 
 
+def list_forms(sign: str) -> list[str]:
+    """Return the characters that are folded to an ASCII sign, for a search in the database.
+
+    >>> list_forms("@")
+    ['@', '＠', '﹫']
+    """
+    return [sign, *(chr(code) for code, plain in _TABLE.items() if plain == sign)]
+
+
 def fold_signs(text: str) -> str:
     """Return a copy of the same length, with ASCII digits, signs, spaces and full-width letters.
 

@@ -1,10 +1,13 @@
 """A person who is being erased, and helpers that find their rows; see `declarations`."""
 
+import functools
+import operator
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
+from peewee import fn
 
 from zmqchat.protocol.customer_profile import is_email
 from zmqchat.protocol.mentions import (
@@ -72,6 +75,8 @@ class Identifiers:
         # Errors quote account names. An unquoted one may be an ordinary word, such as "admin".
         self._email = _whole_words(emails)
         self._quoted_name = repr(name)
+        # `replace_in_log` changes no text that has none of these.
+        self.log_markers = [self._quoted_name, ENDED_BY + name, *(["@"] if emails else [])]
 
     def is_searched_by(self, query: str) -> bool:
         """Whether a search was for the person, even if it was only partly typed."""
@@ -168,15 +173,22 @@ def in_own_conversation(database: Database, person: Person, model: Any) -> Any:
     return model.conversation.in_([row_id for (row_id,) in fetch_rows(database, query)])
 
 
-def scan_since(database: Database, person: Person, time: Any, *columns: Any) -> Iterator[Any]:
-    """Yield the id and the columns of the rows that have not been searched yet.
+def scan_since(
+    database: Database, person: Person, time: Any, columns: Sequence[Any], where: Any
+) -> Iterator[Any]:
+    """Yield the id and the columns of the matching rows that have not been searched yet.
 
-    ``time`` is the indexed column with a row's time. Rows whose first column is null are skipped.
+    ``time`` is the indexed column with a row's time.
     """
     if not person.since_ms:
-        return scan(database, columns, columns[0].is_null(False))
-    recent = time.model.select(time.model.id, *columns).where(time >= person.since_ms)
-    return (row for row in fetch_rows(database, recent) if row[1] is not None)
+        return scan(database, columns, where)
+    recent = time.model.select(time.model.id, *columns).where(time >= person.since_ms, where)
+    return iter(fetch_rows(database, recent))
+
+
+def contains_any(column: Any, texts: Iterable[str]) -> Any:
+    """Match the rows whose column contains one of these texts, in the same case."""
+    return functools.reduce(operator.or_, (fn.INSTR(column, text) > 0 for text in texts))
 
 
 def eraser_by_name(column: Any) -> Callable[[Database, Person], int]:

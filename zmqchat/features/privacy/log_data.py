@@ -1,6 +1,7 @@
 """Export, erasure and expiry of the audit log and the read log."""
 
 import functools
+import operator
 from collections.abc import Iterator
 
 from zmqchat.protocol.client_events import iso_time
@@ -9,8 +10,8 @@ from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.declarations import PersonalData, PurgeRule, Record
-from zmqchat.store.models import AuditTable, ReadLogTable
-from zmqchat.store.person import Person, scan_since
+from zmqchat.store.models import AuditTable, ReadLogTable, fetch_rows
+from zmqchat.store.person import Person, contains_any, scan_since
 
 # -- audit log --------------------------------------------------------------------------------
 
@@ -27,11 +28,11 @@ def _audit_rows(database: Database, person: Person) -> Iterator[RowChange]:
     yield RowChange(table, table.subject == person.name, {"subject": person.pseudonym, **cleared})
     # A customer can enter any address, also one of the shop's own settings.
     texts = ["detail", "old_values", "new_values"] if identifiers.is_staff else ["detail"]
-    columns = [getattr(table, name) for name in ("actor", "action", *texts)]
-    own_ids = []
-    for row_id, actor, action, *values in scan_since(database, person, table.at, *columns):
-        if actor == person.name or (action == "sign_in_failed" and identifiers.is_login(actor)):
-            own_ids.append(row_id)
+    columns = [getattr(table, name) for name in texts]
+    # The test for NULL is much cheaper than the search, and most entries have no text.
+    matches = (one.is_null(False) & contains_any(one, identifiers.log_markers) for one in columns)
+    may_name = functools.reduce(operator.or_, matches)
+    for row_id, *values in scan_since(database, person, table.at, columns, may_name):
         changes = {
             name: new[: getattr(getattr(table, name), "max_length", None)]
             for name, old in zip(texts, values, strict=True)
@@ -39,12 +40,23 @@ def _audit_rows(database: Database, person: Person) -> Iterator[RowChange]:
         }
         if changes:
             yield RowChange(table, table.id == row_id, changes)
-    for ids in batched(own_ids):
+    for ids in batched(_find_own_entries(database, person)):
         yield RowChange(
             table,
             table.id.in_(ids),
             {"actor": person.pseudonym, "token": None, **cleared},
         )
+
+
+def _find_own_entries(database: Database, person: Person) -> Iterator[int]:
+    """Yield the entries by the person, and a team member's failed sign-ins under any spelling."""
+    table = AuditTable
+    is_own = table.actor == person.name
+    yield from (row_id for (row_id,) in fetch_rows(database, table.select(table.id).where(is_own)))
+    if person.identifiers.is_staff:
+        failed = (table.action == "sign_in_failed") & ~is_own
+        rows = scan_since(database, person, table.at, [table.actor], failed)
+        yield from (row_id for row_id, actor in rows if person.identifiers.is_login(actor))
 
 
 AUDIT = PersonalData("audit", _export_audit, rows=_audit_rows)
@@ -82,7 +94,7 @@ def _read_log_rows(database: Database, person: Person) -> Iterator[RowChange]:
         table, table.conversation == person.name, {"conversation": person.pseudonym, "detail": None}
     )
     is_searched_by = functools.lru_cache(10_000)(person.identifiers.is_searched_by)
-    details = scan_since(database, person, table.at, table.detail)
+    details = scan_since(database, person, table.at, [table.detail], table.detail.is_null(False))
     for ids in batched(row_id for row_id, detail in details if is_searched_by(detail)):
         yield RowChange(table, table.id.in_(ids), {"detail": None})
 

@@ -22,7 +22,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.models.search import DetailsFieldTable, RecordFieldTable
-from zmqchat.store.person import Person, scan_since
+from zmqchat.store.person import Person, contains_any, scan_since
 
 
 def _mention_words(database: Database, person: Person) -> Iterator[RowChange]:
@@ -30,10 +30,10 @@ def _mention_words(database: Database, person: Person) -> Iterator[RowChange]:
     if not person.identifiers.is_staff:
         return
     entry, words = CaseEntryTable, NoteWordTable
-    for row_id, note in scan_since(database, person, entry.create_time, entry.msg):
-        if person.pseudonym in note:
-            is_outdated = (words.owner == row_id) & words.word.not_in(extract_words(note))
-            yield RowChange(words, is_outdated, is_counted=False)
+    is_changed = contains_any(entry.msg, [person.pseudonym])
+    for row_id, note in scan_since(database, person, entry.create_time, [entry.msg], is_changed):
+        is_outdated = (words.owner == row_id) & words.word.not_in(extract_words(note))
+        yield RowChange(words, is_outdated, is_counted=False)
 
 
 def _request_merge(database: Database, _: Person) -> int:
