@@ -1,12 +1,16 @@
 """The cost of an operation follows its job, not the size of the store."""
 
+import datetime
+import json
 import re
 
 import pytest
 
-from tests.support.accounts import cheap_hashes
-from tests.tools.growth.everyday import measure
+from tests.support.accounts import cheap_hashes, visitor
+from tests.tools.growth import wide
+from tests.tools.growth.everyday import as_admin, measure
 from tests.tools.growth.history import fill_history
+from zmqchat.features.replies.queries import MAX_REPLIES
 
 pytestmark = pytest.mark.long
 
@@ -52,12 +56,17 @@ def describe(name, small, large):
     )
 
 
+@pytest.fixture(autouse=True)
+def _cheap_hashes():
+    with cheap_hashes():
+        yield
+
+
 async def measure_store(folder, conversations):
     folder.mkdir()
     # Even the small store covers a month's report, and the month that it is compared with.
     fill_history(folder / "chat.db", conversations, per_day=10, recent=60)
-    with cheap_hashes():
-        return await measure(folder)
+    return await measure(folder)
 
 
 async def test_everyday_work_does_not_grow_with_the_store(tmp_path, monkeypatch):
@@ -71,3 +80,118 @@ async def test_everyday_work_does_not_grow_with_the_store(tmp_path, monkeypatch)
     # This also shows that the meter notices growth.
     unused = [one for one in EXCEPTIONS if not any(re.match(one, name) for name in grown)]
     assert not unused, "these no longer grow, so remove them from EXCEPTIONS"
+
+
+REPORTS = (
+    "/api/numbers?",
+    "/api/numbers?format=csv",
+    "/api/numbers/overview?",
+    "/api/numbers/overview?label=1",
+    "/api/numbers/groups?by=agent",
+    "/api/numbers/groups?by=label",
+    "/api/numbers/conversations?figure=wait",
+    "/api/numbers/conversations?figure=unanswered",
+    "/api/numbers/conversations?figure=topics",
+    "/api/ratings?",
+)
+
+
+async def measure_reports(folder, customers, topics):
+    folder.mkdir()
+    fill_history(folder / "chat.db", 10, recent=0)
+    wide.add_regulars(folder / "chat.db", customers, topics)
+    today = datetime.datetime.now(datetime.UTC).date()
+    days = f"from={today - datetime.timedelta(30)}&to={today}"
+    async with as_admin(folder) as day:
+        assert (await day.shop.call(f"/api/ratings?{days}"))["good"] == customers * topics
+        return {path: (await day.count_request(f"{path}&{days}"))[0] for path in REPORTS}
+
+
+async def test_statistics_cost_the_same_if_one_customer_has_all_topics(tmp_path):
+    spread = await measure_reports(tmp_path / "spread", customers=50, topics=10)
+    single = await measure_reports(tmp_path / "single", customers=1, topics=500)
+    faults = [
+        describe(path, spread[path], single[path])
+        for path in REPORTS
+        if single[path].steps.total() > 1.5 * spread[path].steps.total()
+        or single[path].calls > 1.5 * spread[path].calls
+    ]
+    assert not faults, "\n".join(faults)
+
+
+async def test_the_search_after_an_edit_does_not_index_the_library_again(tmp_path):
+    fill_history(tmp_path / "chat.db", 10, recent=0)
+    search = "/help/shop/en?q=order+giraffe"
+    async with as_admin(tmp_path) as day:
+        await day.upload("/api/replies/import", wide.write_articles(MAX_REPLIES))
+        await day.shop.ask(search)
+        usual, page = await day.count_request(search)
+        assert b"giraffe to order" not in page
+        edit = {"name": "reply7", "insteadOf": "reply7", "texts": {"en": "A giraffe to order."}}
+        await day.shop.call("/api/replies", edit)
+        after_edit, page = await day.count_request(search)
+    assert b"giraffe to order" in page
+    assert after_edit.calls <= 3 * usual.calls
+
+
+async def test_an_erasure_leaves_the_audit_log_of_others_in_the_database(tmp_path):
+    fill_history(tmp_path / "chat.db", 10, recent=0)
+    entries = 150_000
+
+    async def erase(day):
+        path = f"/api/customers/{(await visitor(day.shop.url)).user}/erasure"
+        work, response = await day.count_request(path, {"confirm": "erase"})
+        assert json.loads(response)["data"]["done"]
+        return work
+
+    async with as_admin(tmp_path) as day:
+        await erase(day)  # the first one prepares statements
+        short = await erase(day)
+        wide.add_audit_entries(tmp_path / "chat.db", entries)
+        long = await erase(day)
+    assert long.calls < short.calls + entries / 20
+
+
+def list_bulk_actions(customers):
+    """Return the statements allowed per conversation, the path and the body of each action."""
+    share_out = "/api/workload/share-out"
+    waiting = {"assignee": "ben", "to": ["anna"]}
+    handover = {"assignee": "anna", "to": ["ben"], "scope": "open"}
+    messages = [{"conversation": name, "msg": "Fixed."} for name in customers]
+    preview = {"clientId": "fixed", "conversations": customers}
+    return {
+        "preview of a notice": (2, "/api/notices/preview", preview),
+        "notice": (15, "/api/notices", {"clientId": "fixed", "messages": messages}),
+        "preview of sharing out": (0.5, share_out, waiting | {"dryRun": True}),
+        "sharing out": (13, share_out, waiting),
+        "preview of a handover": (0.5, share_out, handover | {"dryRun": True}),
+        "handover": (16, share_out, handover),
+    }
+
+
+async def measure_bulk_actions(folder, count):
+    folder.mkdir()
+    fill_history(folder / "chat.db", 2 * count, recent=2 * count)
+    customers = wide.assign_waiting(folder / "chat.db", "ben")
+    assert len(customers) == count
+    costs = {}
+    async with as_admin(folder) as day:
+        for name, (_, path, body) in list_bulk_actions(customers).items():
+            work, response = await day.count_request(path, body)
+            assert count_handled(json.loads(response)["data"]) >= count, name
+            costs[name] = work.queries
+    return costs
+
+
+def count_handled(result):
+    if "shares" in result:
+        return sum(result["shares"].values())
+    return sum(not one.get("skipped") for one in result)
+
+
+async def test_bulk_actions_run_few_statements_per_selected_conversation(tmp_path):
+    few = await measure_bulk_actions(tmp_path / "few", 10)
+    many = await measure_bulk_actions(tmp_path / "many", 110)
+    limits = {name: limit for name, (limit, *_) in list_bulk_actions([]).items()}
+    each = {name: (many[name] - few[name]) / 100 for name in limits}
+    assert all(each[name] <= limit for name, limit in limits.items()), each

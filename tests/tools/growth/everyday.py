@@ -61,15 +61,32 @@ NOT_REQUESTED = {"/api/messengers/{messenger}/hook": "only a messenger calls it,
 
 async def measure(folder: Path) -> dict[str, Work]:
     """Run a node on the folder's ``chat.db``, and return the work by operation."""
-    with metered() as meter:
-        async with _open_shop(folder) as shop, contextlib.AsyncExitStack() as sockets:
-            day = _Day(shop, meter, sockets)
-            await day.run()
+    async with _open_day(folder, auto_assign=True) as day:
+        await day.run()
     return day.costs
 
 
 @contextlib.asynccontextmanager
-async def _open_shop(folder: Path) -> AsyncIterator[Shop]:
+async def as_admin(folder: Path) -> AsyncIterator[Day]:
+    """Run a node on the folder's ``chat.db``, to count single requests."""
+    async with _open_day(folder, auto_assign=False) as day:
+        await day.run_jobs()
+        day.shop.person = await accounts.sign_in(day.shop.url, history.ADMIN)
+        yield day
+
+
+@contextlib.asynccontextmanager
+async def _open_day(folder: Path, *, auto_assign: bool) -> AsyncIterator[Day]:
+    with metered() as meter:
+        async with (
+            _open_shop(folder, auto_assign=auto_assign) as shop,
+            contextlib.AsyncExitStack() as sockets,
+        ):
+            yield Day(shop, meter, sockets)
+
+
+@contextlib.asynccontextmanager
+async def _open_shop(folder: Path, *, auto_assign: bool) -> AsyncIterator[Shop]:
     with order_server(folder) as orders:
         async with await asyncio.start_server(serve_mail, "127.0.0.1") as smtp:
             settings = history.settings(smtp.sockets[0].getsockname()[1]) | {
@@ -80,7 +97,7 @@ async def _open_shop(folder: Path) -> AsyncIterator[Shop]:
                 "webhooks": [orders.settings],
                 "retention": {"conversations_days": 3000},
             }
-            settings["routing"]["auto_assign"] = True
+            settings["routing"]["auto_assign"] = auto_assign
             file = folder / "nodes.yaml"
             file.write_text(yaml.safe_dump(settings))
             config = load(file, {})
@@ -89,26 +106,35 @@ async def _open_shop(folder: Path) -> AsyncIterator[Shop]:
                 yield Shop(node, accounts.ANONYMOUS)
 
 
-class _Day:
+class Day:
+    """A shop whose operations are counted."""
+
     def __init__(self, shop: Shop, meter: Meter, sockets: contextlib.AsyncExitStack) -> None:
         self.costs: dict[str, Work] = {}
-        self._shop = shop
+        self.shop = shop
         self._meter = meter
         self._sockets = sockets
         self._people: dict[str, accounts.Person] = {}
         shop.people = self._people
 
     async def run(self) -> None:
-        await self._run_jobs()  # the second run replaces these counts, which include one-time work
-        await self._run_jobs()
+        await self.run_jobs()  # the second run replaces these counts, which include one-time work
+        await self.run_jobs()
         for name in (history.ADMIN, AGENT):
             await self._count(f"sign in as {name}", self._sign_in(name))
-        self._shop.person = self._people[history.ADMIN]
+        self.shop.person = self._people[history.ADMIN]
         chat = await self._chat()
         thread = await self._receive_mail()
         await self._get_all(chat, thread)
         await self._handle("chat", chat)
         await self._handle("thread", thread)
+
+    async def count_request(self, path: str, body: object = None) -> tuple[Work, bytes]:
+        """Return the work of a request that must succeed, and its response."""
+        with self._meter.counting_calls():
+            response = await self._count(path, self.shop.ask(path, body))
+        assert response.code == 200, response.body
+        return self.costs[path], response.body
 
     async def _count(self, name: str, operation: Awaitable[Any]) -> Any:
         await self._finish_jobs()
@@ -120,36 +146,36 @@ class _Day:
 
     async def _finish_jobs(self) -> None:
         """Let woken jobs run at once, so that they do not count for a later operation."""
-        for task in self._shop.node.jobs.tasks:
+        for task in self.shop.node.jobs.tasks:
             task._min_s = 0
-        await finish_woken_jobs(self._shop.node.jobs)
+        await finish_woken_jobs(self.shop.node.jobs)
 
-    async def _run_jobs(self) -> None:
-        jobs = self._shop.node.jobs
+    async def run_jobs(self) -> None:
+        jobs = self.shop.node.jobs
         for name in [*jobs.timed, *(task.name for task in jobs.tasks)]:
             # A webhook's job is named after its address, which has a random port.
             await self._count(f"job: {name.partition(' 127.0.0.1:')[0]}", jobs.run(name))
 
     async def _sign_in(self, name: str) -> None:
-        self._people[name] = await accounts.sign_in(self._shop.url, name)
+        self._people[name] = await accounts.sign_in(self.shop.url, name)
         await self._connect(name)
 
     async def _connect(self, who: str) -> None:
-        client = await accounts.connected(self._shop.url, self._people[who])
+        client = await accounts.connected(self.shop.url, self._people[who])
         self._sockets.push_async_callback(client.close)
 
     async def _chat(self) -> str:
-        visitor = await self._count("new visitor", accounts.visitor(self._shop.url))
+        visitor = await self._count("new visitor", accounts.visitor(self.shop.url))
         self._people["customer"] = visitor
         await self._count("connect a visitor", self._connect("customer"))
         for name in ("first message", "second message"):
-            await self._count(name, self._shop.call("/api/messages", {"msg": name}, "customer"))
+            await self._count(name, self.shop.call("/api/messages", {"msg": name}, "customer"))
         return str(visitor.user)
 
-    async def _upload(self, path: str, body: bytes, headers: dict[str, str] | None = None) -> Any:
-        admin = self._shop.person
+    async def upload(self, path: str, body: bytes, headers: dict[str, str] | None = None) -> Any:
+        admin = self.shop.person
         response = await AsyncHTTPClient().fetch(
-            self._shop.url + path,
+            self.shop.url + path,
             method="POST",
             body=body,
             headers=headers or {**admin.headers, "X-XSRF-Token": admin.xsrf},
@@ -159,7 +185,7 @@ class _Day:
 
     async def _receive_mail(self) -> str:
         """Return the new thread of the regular customer."""
-        token = (await self._shop.call("/api/mailboxes/support/token", {}))["token"]
+        token = (await self.shop.call("/api/mailboxes/support/token", {}))["token"]
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"}
         mails = {
             "newsletter": "From: news@mill.example\nPrecedence: bulk\nList-Id: <mill.example>",
@@ -169,9 +195,9 @@ class _Day:
         }
         for name, head in mails.items():
             mail = f"{head}\nTo: support@shop.example\nSubject: Sale\n\nThis is a {name}.\n"
-            upload = self._upload("/api/mailboxes/support/mail", mail.encode(), headers)
+            upload = self.upload("/api/mailboxes/support/mail", mail.encode(), headers)
             await self._count(name, upload)
-        threads = await self._shop.call(f"/api/conversations?contact={history.REGULAR}")
+        threads = await self.shop.call(f"/api/conversations?contact={history.REGULAR}")
         return str(threads[0]["conversation"])
 
     async def _handle(self, kind: str, customer: str) -> None:
@@ -186,12 +212,12 @@ class _Day:
             ("export", f"/api/customers/{customer}/export", None),
             ("erase", f"/api/customers/{customer}/erasure", {"confirm": "erase"}),
         ):
-            response = await self._count(f"{name} a {kind}", self._shop.ask(path, body))
+            response = await self._count(f"{name} a {kind}", self.shop.ask(path, body))
             assert response.code == 200, response.body
 
     async def _create_parameters(self, thread: str) -> dict[str, dict[str, object]]:
         """Return values for the parameters of paths, by the start of the path. Later ones win."""
-        call = self._shop.call
+        call = self.shop.call
         article = {
             "name": "sizes",
             "texts": {"en": "S to XL."},
@@ -201,8 +227,8 @@ class _Day:
         await call("/api/replies", article)
         draft = "d" * 32
         await call(f"/api/drafts/{draft}", {"version": "a.1", "content": {"kind": "new"}})
-        file = await self._upload(f"/api/files/{thread}?name=a.png", png())
-        picture = await self._upload("/api/pictures", png())
+        file = await self.upload(f"/api/files/{thread}?name=a.png", png())
+        picture = await self.upload("/api/pictures", png())
         mails = await call(f"/api/conversations/{thread}/mails")
         set_aside = await call("/api/set-aside")
         return {
@@ -214,7 +240,7 @@ class _Day:
             "/api/replies/": {"id": (await call("/api/replies"))[0]["key"]},
             "/api/set-aside/": {"mail": set_aside["mails"][0]["id"]},
             "/api/sites/": {"name": "shop"},
-            "/api/webhooks/": {"item": next(iter(self._shop.settings.webhooks))},
+            "/api/webhooks/": {"item": next(iter(self.shop.settings.webhooks))},
         }
 
     async def _get_all(self, chat: str, thread: str) -> None:
@@ -236,7 +262,7 @@ class _Day:
                 callers.append(AGENT)
             for who, query in itertools.product(callers, QUERIES.get(path, [""])):
                 name = f"GET {path}?{query} as {who}"
-                request = self._shop.ask(f"{path}?{query}".format_map(values), who=who)
+                request = self.shop.ask(f"{path}?{query}".format_map(values), who=who)
                 response = await self._count(name, request)
                 if response.code >= 400:
                     failures.append(f"{name}: {response.code} {response.body[:200]!r}")

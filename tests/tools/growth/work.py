@@ -1,22 +1,26 @@
-"""Counts SQLite's work in this process. Unlike a time, the count is the same on a busy machine."""
+"""Counts the work in this process. Unlike a time, the count is the same on a busy machine."""
 
 import collections
 import contextlib
 import sqlite3
+import sys
 import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from types import CodeType
 from typing import Any
 from unittest import mock
 
 _STEPS_PER_CALL = 50
+_TOOL = sys.monitoring.PROFILER_ID
 
 
 @dataclass
 class Work:
-    """Statements, and their steps in SQLite's virtual machine."""
+    """Statements, their steps in SQLite's virtual machine, and calls of Python functions."""
 
     queries: int = 0
+    calls: int = 0  # only within `Meter.counting_calls`
     steps: collections.Counter[str] = field(default_factory=collections.Counter)
 
 
@@ -33,6 +37,24 @@ class Meter:
             work = self._work
             self._work = Work()
         return work
+
+    @contextlib.contextmanager
+    def counting_calls(self) -> Iterator[None]:
+        """Also count in all threads how often a function starts, or a generator resumes."""
+
+        def on_call(code: CodeType, _offset: int) -> None:
+            if code.co_filename != __file__:
+                self._work.calls += 1
+
+        events = sys.monitoring.events
+        sys.monitoring.use_tool_id(_TOOL, "calls")
+        try:
+            for event in (events.PY_START, events.PY_RESUME):
+                sys.monitoring.register_callback(_TOOL, event, on_call)
+            sys.monitoring.set_events(_TOOL, events.PY_START | events.PY_RESUME)
+            yield
+        finally:
+            sys.monitoring.free_tool_id(_TOOL)
 
     def watch(self, connection: sqlite3.Connection) -> None:
         running = ""
