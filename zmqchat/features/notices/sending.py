@@ -42,7 +42,7 @@ def send(
             lock_case(database, name)
         found = read_each(database, topics.find_conversation, names)
         rows = [row for row in found if row and may_change(notice.viewer, row.team, row.assignee)]
-        outcomes = dict[str, SendOutcome].fromkeys(names, SkipReason.NOT_FOUND)
+        outcomes: dict[str, SendOutcome] = dict.fromkeys(names, SkipReason.NOT_FOUND)
         outcomes |= (done := _find_settled(database, store, notice, rows))
         rows = [row for row in rows if row.customer not in done]
         taken = _pin_routes(database, store, now_ms, notice, rows, chat_only=chat_only)
