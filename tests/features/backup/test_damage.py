@@ -65,6 +65,7 @@ OPTIONAL = {
     "team_member": ("MEMBERSHIPS", "team"),
     "alert_preference": ("CONSENTS", "alerts"),
     "channel_address": ("CONSENTS", ""),
+    "notice_obstacle": ("CONSENTS", ""),
     "person_link": ("PERSON_LINKS", ""),
     "secret": ("SECRETS RECEIVERS", ""),
     "shop_setting": ("SECRETS RECEIVERS", ""),

@@ -58,7 +58,7 @@ OTHER_TIMES = {
         channel_address.last_received_at channel_address.block_changed_at reply_route.at
         messenger_message.changed_at messenger_message.at messenger_backlog.at incoming_mail.at
         sender_rule.at letter.started_at person_link.at sent_copy.at sent_mail.at
-        reply_example.at past_rules.since""",
+        reply_example.at past_rules.since notice_claim.at""",
 }
 
 
