@@ -9,7 +9,8 @@ ROUTES = []
 PARAMETERS = []  # as ROUTE?NAME
 # Those that are gone, by a pattern for the routes that had them.
 FIELDS = {"/api/(node|cluster)$": {"compiled"}}
-RECOUNTED = {}  # the fields that stay but are counted differently, by their route
+# The fields that stay but are counted differently, by their route.
+RECOUNTED = {"/api/conversations": {"unread"}}
 
 
 def is_gone(route, field):
