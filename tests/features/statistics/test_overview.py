@@ -115,6 +115,10 @@ async def test_the_cost_does_not_grow_with_other_periods(db):
             "INSERT INTO wait_mark (conversation_id, kind, since, at, start)"
             " SELECT id, 'arrival', 2, 2, 1 FROM conversation"
         )
+        db.run(
+            "INSERT INTO topic (conversation_id, first_seq, started_at, ended_at)"
+            " SELECT id, 1, 1, 2 FROM conversation"
+        )
     await simulate(db, random.Random(1))
     db.analyze()
     async with opened(db) as store:
