@@ -27,7 +27,7 @@ from zmqchat.store.jobs import stored_times
 from zmqchat.store.jobs.date_keeper import DateKeeper
 from zmqchat.store.jobs.maintenance import id_task, maintenance_tasks
 from zmqchat.store.jobs.timed_worker import TimedJob, TimedWorker
-from zmqchat.store.outbound import clock_correction
+from zmqchat.store.outbound import clock_correction, sending_limits
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.app import make_app
 from zmqchat.web.auth.access import make_access
@@ -44,7 +44,12 @@ from zmqchat.web.server.tls import Certificate
 
 BALANCER_NOTICE_S = 3.0  # time for a load balancer to detect that this node is stopping
 RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
-STORED_TIMES = (clock_correction.EVENTS, *stored_times.CORE, *DATA.stored_times)
+STORED_TIMES = (
+    clock_correction.EVENTS,
+    *sending_limits.STORED_TIMES,
+    *stored_times.CORE,
+    *DATA.stored_times,
+)
 
 
 def _add_features(services: Services) -> list[TimedJob]:

@@ -81,7 +81,8 @@ class ChannelTransport:
         return _to_outcome(await self._attempt(backlog, answers), len(answers))
 
     async def _send_edit(self, backlog: Backlog) -> Outcome:
-        ((row, *_, event),) = await backlog.reload(1)
+        (queued,) = await backlog.reload(1)
+        row, event = queued.row, queued.event
         if not (event and event.message and isinstance(self.channel, EditingChannel)):
             return Outcome(Verdict.SKIPPED)
         result = await self.channel.send_edit(event.message, backlog.check)

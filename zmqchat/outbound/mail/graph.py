@@ -229,7 +229,8 @@ class GraphSender:
         is_general = not self._uses_draft and error.code != "ErrorSendAsDenied"
         if error.status == HTTPStatus.UNAUTHORIZED or (error.status in _NO_ACCESS and is_general):
             return Step.LOGIN, 535, ""
-        return Step.DATA, 554, ""
+        is_draft_denied = self._uses_draft and error.status in _NO_ACCESS
+        return Step.DATA, 554, "5.6.1 " if is_draft_denied else ""  # it cannot take large files
 
     def _describe_failure(self, error: Exception) -> Submission:
         words = str(error) or "timeout while waiting for Microsoft Graph"

@@ -37,9 +37,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.models.desk import WaitMarkTable
-from zmqchat.store.models.sending_limits import AcceptedMailTable, SendingLimitTable
 from zmqchat.store.notifications import looking
-from zmqchat.store.outbound import sending_limits
 from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger("zmqchat.store.jobs.positions")  # operators filter by this name
@@ -161,9 +159,6 @@ CORE: Sequence[StoredTime] = (
     TimeColumn(WaitMarkTable.at, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
     TimeColumn(WaitMarkTable.start, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
     TimeColumn(DeliveryStateTable.at),
-    TimeColumn(AcceptedMailTable.at),
-    TimeColumn(SendingLimitTable.reached_at),
-    TimeColumn(SendingLimitTable.notices_due_at, sending_limits.RETRY_WAIT_MS),
     TimeColumn(LookingTable.expires_at, looking.TTL_MS),
     TimeColumn(SsoSessionTable.check_at, sso_sessions.CHECK_INTERVAL_MS, keeps_lead=False),
     TimeColumn(ServiceHealthTable.succeeded_at),

@@ -14,6 +14,7 @@ from peewee import fn
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_row
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import TimeColumn
 from zmqchat.store.models.sending_limits import AcceptedMailTable, SendingLimitTable
 from zmqchat.store.outbound.event_queue import MAX_BACKOFF_MS, MAX_NOTICE_AGE_MS
 
@@ -22,6 +23,12 @@ TRIAL_MS = 2 * 3600 * 1000
 LIMIT_LIFETIME_MS = MAX_NOTICE_AGE_MS
 RETRY_WAIT_MS = MAX_BACKOFF_MS + 120_000  # by then, refused mail has had its next attempt
 FOLLOW_UP_MS = 5000  # after personal mail is accepted, the rest of it is retried in this time
+
+STORED_TIMES = (
+    TimeColumn(AcceptedMailTable.at),
+    TimeColumn(SendingLimitTable.reached_at),
+    TimeColumn(SendingLimitTable.notices_due_at, RETRY_WAIT_MS),
+)
 
 
 class _Limit(NamedTuple):

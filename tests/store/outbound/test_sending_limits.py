@@ -1,0 +1,34 @@
+"""When a provider has room for a notice."""
+
+from tests.store.stores import opened
+from zmqchat.store.outbound import sending_limits
+from zmqchat.store.outbound.sending_limits import DAY_MS, FOLLOW_UP_MS, LIMIT_LIFETIME_MS
+
+
+async def test_notices_get_half_of_a_daily_limit_and_wait_for_refused_answers(db):
+    now = [1_800_000_000_000]
+    async with opened(db, clock=lambda: now[0]) as store:
+
+        async def fill(provider="a", most=6):
+            """Send notices while there is room, and return their number."""
+            for count in range(most):
+                now[0] += 1
+                if not await store.read(sending_limits.has_room_for_notice, provider, now[0]):
+                    return count
+                await store.write(sending_limits.record_accepted, provider, now[0], is_notice=True)
+            return most
+
+        assert await fill() == 6
+        await store.write(sending_limits.record_refused, "a", holds_notices=False, is_limit=True)
+        now[0] += DAY_MS
+        assert (await fill(), await fill("b")) == (3, 6)
+        now[0] += LIMIT_LIFETIME_MS
+        assert await fill() == 6
+
+        await store.write(sending_limits.record_refused, "a", holds_notices=True, is_limit=True)
+        now[0] += 60_000
+        assert await fill() == 0
+        await store.write(sending_limits.record_accepted, "a", now[0], is_notice=False)
+        assert await fill() == 0
+        now[0] += FOLLOW_UP_MS
+        assert await fill() == 6, "the provider has exceeded that limit, so it was no daily one"
