@@ -130,6 +130,9 @@ class LinkAccess(msgspec.Struct, frozen=True, array_like=True):
     id: str  # random, for each time that a link is opened
     after_ms: int  # when such access had last been ended by then, or 0
     seq: int = 0  # the conversation's last message by then; 0 if that is unknown
+    # Hashes of the address that the link went to, since its holder can change it; "" if unknown.
+    recipient_hash: str = ""
+    disowned_key: str = ""
 
 
 class UserToken(msgspec.Struct, frozen=True):

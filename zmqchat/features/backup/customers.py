@@ -20,7 +20,7 @@ from zmqchat.store.models import CustomerDetailsTable, SettingTable, UserTable
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.notices import NoticeObstacleTable
 from zmqchat.store.models.persons import PersonLinkTable
-from zmqchat.store.outbound import former_addresses, notice_addresses
+from zmqchat.store.outbound import answer_mails, former_addresses, notice_addresses
 
 _UNSUBSCRIBED_PREFIX = "no_mail_"  # see `customer_profile.address_key`
 _LINKED, _SEPARATE = ("linked", "proven"), "separate"  # see `PairState`
@@ -134,8 +134,10 @@ class CustomerChanges:
                 address, transactions = old.preferred_email, self._transactions
                 is_disowned = customer_profile.is_disowned(transactions, name, edits, address)
                 if is_disowned and not details.gets_mail_at(address):
+                    name_hash = transactions.erased_names.hash_name
+                    recipient = answer_mails.hash_recipient(name_hash, name, address)
                     former_addresses.undo_reading(
-                        transactions, self._now_ms, name, address, since_ms
+                        transactions, self._now_ms, name, [recipient], since_ms
                     )
 
     def end_link_access(self, later: Iterable[tuple[str, EndedAccess]]) -> None:

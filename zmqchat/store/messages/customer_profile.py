@@ -94,20 +94,19 @@ def update(
         return details, edits, True
 
 
-def add_disowned(transactions: Transactions, customer: str, edits: Edits, address: str) -> Edits:
-    key = _to_disowned_key(transactions, customer, address)
+def add_disowned(edits: Edits, key: str) -> Edits:
     others = (one for one in edits.disowned if one != key)
     return msgspec.structs.replace(edits, disowned=(*others, key)[-MAX_DISOWNED:])
 
 
 def is_disowned(transactions: Transactions, customer: str, edits: Edits, address: str) -> bool:
     return bool(edits.disowned and address) and (
-        _to_disowned_key(transactions, customer, address) in edits.disowned
+        to_disowned_key(transactions.erased_names.hash_name, customer, address) in edits.disowned
     )
 
 
-def _to_disowned_key(transactions: Transactions, customer: str, address: str) -> str:
-    return transactions.erased_names.hash_name(f"disowned for {customer}: {address.lower()}")[:16]
+def to_disowned_key(name_hash: Callable[[str], str], customer: str, address: str) -> str:
+    return name_hash(f"disowned for {customer}: {address.lower()}")[:16]
 
 
 def drop_disowned(

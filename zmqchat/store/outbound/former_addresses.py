@@ -4,6 +4,7 @@ They become ordinary chat answers, which `answer_mails` sends to the current add
 they would show the former address's subject, quote and copies to a new, maybe unverified one.
 """
 
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -68,6 +69,27 @@ def _list_undelivered(database: Database, customer: str) -> list[tuple[Any, ...]
     return fetch_rows(database, query.order_by(message.seq))
 
 
+def make_link_access(
+    database: Database, name_hash: Callable[[str], str], customer: str
+) -> LinkAccess:
+    """Like `link_access.make`, with what `disown` needs once the address is gone."""
+    link = link_access.make(database, customer)
+    address = customer_profile.find(database, customer).preferred_email
+    return _add_address(link, name_hash, customer, address)
+
+
+def _add_address(
+    link: LinkAccess, name_hash: Callable[[str], str], customer: str, address: str
+) -> LinkAccess:
+    if not address:
+        return link
+    return replace(
+        link,
+        recipient_hash=answer_mails.hash_recipient(name_hash, customer, address),
+        disowned_key=customer_profile.to_disowned_key(name_hash, customer, address),
+    )
+
+
 class Disowned(NamedTuple):
     """The effects of `disown`."""
 
@@ -80,22 +102,31 @@ class Disowned(NamedTuple):
 def disown(transactions: Transactions, customer: str, link: LinkAccess) -> Disowned | None:
     """Apply *This isn't my conversation*: remove the address, its links and its reading.
 
-    Return None if the link's address has just been corrected.
+    That is the link's address, and one that its holder has entered instead. Return None if somebody
+    else has just corrected it.
     """
-    database = transactions.database
+    database, name_hash = transactions.database, transactions.erased_names.hash_name
     with transactions.write() as now_ms:
         lock_case(database, customer)
         details, edits = customer_profile.lock(transactions, now_ms, customer)
-        if link_access.read(database, customer).covers(link):
+        if (ended := link_access.read(database, customer)).covers(link):
             return None
         address, since_ms = details.preferred_email, edits.links_revoked_at
+        if ended.kept == link.id:  # he has changed the address
+            since_ms = link.after_ms
+        current = _add_address(
+            link, name_hash, customer, details.email if link.recipient_hash else address
+        )
+        own = [one for one in dict.fromkeys((link, current)) if one.recipient_hash]
         edits = replace(forgetting.end_links(edits, now_ms), email="", verified_email="")
-        edits = customer_profile.add_disowned(transactions, customer, edits, address)
+        for one in own:
+            edits = customer_profile.add_disowned(edits, one.disowned_key)
         details = replace(details, email="")
         details = customer_profile.drop_disowned(transactions, customer, details, edits)
         customer_profile.save(database, customer, details, edits)
         link_access.end(transactions, now_ms, customer)
-        recorded = undo_reading(transactions, now_ms, customer, address, since_ms, link.seq)
+        recipients = [one.recipient_hash for one in own]
+        recorded = undo_reading(transactions, now_ms, customer, recipients, since_ms, link.seq)
         row = topics.find_conversation(database, customer)
         read_seq = row.customer_read_seq if row else 0
         return Disowned(address, details.preferred_email, recorded, read_seq)
@@ -105,7 +136,7 @@ def undo_reading(
     transactions: Transactions,
     now_ms: int,
     customer: str,
-    address: str,
+    recipient_hashes: Sequence[str],
     since_ms: int,
     opened_seq: int = 0,
 ) -> Recorded:
@@ -117,17 +148,19 @@ def undo_reading(
     """
     database, message = transactions.database, MessageTable
     lock_case(database, customer)
-    if not address or (row := topics.find_conversation(database, customer)) is None:
+    if not recipient_hashes or (row := topics.find_conversation(database, customer)) is None:
         return Recorded()
     in_conversation, is_own = message.conversation == row.id, message.author == customer
     by_mail = fn.COALESCE(message.client_id, "").startswith(f"{EMAIL_CHANNEL}:")
     written = message.select(fn.MAX(message.seq)).where(in_conversation, is_own, ~by_mail)
     if opened_seq:
         written = written.where(message.seq <= opened_seq)
-    recipient = answer_mails.hash_recipient(transactions.erased_names.hash_name, customer, address)
-    first_seq = answer_mails.find_first_mailed(
-        database, customer, recipient, since_ms, after_seq=written.scalar(database) or 0
+    after_seq = written.scalar(database) or 0
+    mailed = (
+        answer_mails.find_first_mailed(database, customer, one, since_ms, after_seq=after_seq)
+        for one in recipient_hashes
     )
+    first_seq = min(filter(None, mailed), default=None)
     if first_seq is None and 0 < opened_seq < row.customer_read_seq:
         first_seq = opened_seq + 1
     if first_seq is None:
@@ -145,7 +178,7 @@ def undo_reading(
         routes.move_former(database, now_ms, customer, seqs)
     failure = (DeliveryState.FAILED, FailureReason.WRONG_RECIPIENT)
     results = [
-        DeliveryResult(seq, *failure, attempt=attempt, recipient_hash=recipient)
+        DeliveryResult(seq, *failure, attempt=attempt, recipient_hash=recipient_hashes[0])
         for seq, attempt in attempts.items()
     ]
     return delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)

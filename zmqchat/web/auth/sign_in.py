@@ -36,14 +36,14 @@ from zmqchat.protocol.tokens import (
     UserToken,
     to_revocation_key,
 )
-from zmqchat.store.accounts import access_checks, accounts, devices, link_access, profiles, returns
+from zmqchat.store.accounts import access_checks, accounts, devices, profiles, returns
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password, verify_password
 from zmqchat.store.channels import mail_links
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.messages import customer_edits, customer_profile
 from zmqchat.store.notifications import alert_preferences
-from zmqchat.store.outbound import notice_addresses
+from zmqchat.store.outbound import former_addresses, notice_addresses
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
 from zmqchat.web.auth.origins import ListedOrigin
@@ -321,7 +321,7 @@ class SignIns:
         self._limiter.requests.check_new_identity(request)
         token = self._read_mail_token(Purpose.MAIL, link, request)
         store, key = self._store, to_revocation_key(link)
-        access = await store.read(link_access.make, token.sub)
+        access = await store.read(former_addresses.make_link_access, store.name_hash, token.sub)
         claims = msgspec.structs.replace(token, jti="", link=access)
         identity = await self.authenticator.verify_account(claims)
         if identity.is_returning:  # only her site can let her return

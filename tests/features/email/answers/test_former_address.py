@@ -183,6 +183,28 @@ async def test_a_strangers_reading_is_undone(mailed_chat, has_replied):
             assert not await shop.is_waiting()
 
 
+@pytest.mark.parametrize("entered", ["", "nobody@elsewhere.example"])
+async def test_a_stranger_who_first_changes_the_address_disowns_his_own(mailed_chat, entered):
+    async with mailed_chat() as shop:
+        stranger, path = await open_link(shop), f"/api/customers/{shop.customer}"
+        await read_up_to(shop, stranger, 2)
+        data_of(await post(shop.url + path, stranger, {"email": entered}))
+        await disown(shop, stranger)
+        assert (await read_mark(shop), await shop.is_waiting()) == (1, True)
+        await shop.await_states("failed wrong_recipient")
+        assert (await shop.call(path, {"said": {"email": shop.ann.address}}, "ann"))["email"] == ""
+
+
+async def test_a_stranger_does_not_disown_the_address_from_her_site(mailed_chat):
+    async with mailed_chat() as shop:
+        stranger, path = await open_link(shop), f"/api/customers/{shop.customer}"
+        await shop.call(path, {"said": {"email": shop.home.address}}, "ann")
+        await read_up_to(shop, stranger, 2)
+        data_of(await post(shop.url + path, stranger, {"email": ""}))
+        await disown(shop, stranger)
+        await arrives(shop.home, "It ships today.")
+
+
 async def test_a_strangers_message_does_not_count_as_hers(mailed_chat):
     async with mailed_chat() as shop:
         stranger = await open_link(shop)
