@@ -100,7 +100,8 @@ async def test_only_webhooks_that_ask_get_changes(db):
         change_rules(store, receivers=[default, Receiver("asks", frozenset({EventKind.DELIVERY}))])
         for _ in range(3):
             await report(store, 2, state=DeliveryState.QUEUED)
-        (((*_, event),),) = await waiting(store, "asks")
+        ((queued,),) = await waiting(store, "asks")
+        event = queued.event
         assert (event.kind, event.delivery.state, event.delivery.attempts) == (
             "delivery",
             "queued",
