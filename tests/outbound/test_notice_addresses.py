@@ -11,7 +11,9 @@ from tests.support.client import eventually
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
 from zmqchat.outbound.mail.notice_mail import NoticeMails
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.channels import routes
+from zmqchat.store.db.visibility import UNRESTRICTED
+from zmqchat.store.messages import authors, customer_profile, mail_limit
 from zmqchat.store.models import EventTable
 from zmqchat.store.outbound import notice_addresses
 
@@ -138,6 +140,49 @@ async def test_a_complaint_counts_for_good_and_only_for_a_recipient(tmp_path, ma
         await shop.question()
         found = await find_obstacles(shop, address, "stranger@home.example")
         assert found == {address: "complained"}
+
+
+async def test_a_complaint_that_names_none_of_several_recipients_bars_none(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        bob = mail_servers.account("bob")
+        await shop.question()
+        change = {"active": None, "copies": (bob.address,)}
+        await shop.store.write(routes.change, shop.customer, UNRESTRICTED, **change)
+        await shop.answer()
+        (mail,) = await inbox(bob)
+        await shop.receive(COMPLAINT.format(mail=mail, kind="abuse").encode())
+        assert await find_obstacles(shop, shop.ann.address, bob.address) == {}
+
+
+async def test_a_bounce_that_names_no_e_mail_of_ours_bars_no_address(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        await shop.answer()
+        await shop.await_states("sent")
+        bounce = (
+            f"From: MAILER-DAEMON@other.example\nTo: {shop.account.address}\n"
+            "Subject: Mail delivery failed\nMessage-ID: <x@other.example>\n"
+            f"Auto-Submitted: auto-replied\nX-Failed-Recipients: {shop.ann.address}\n\n"
+            "550 5.1.1 user unknown\n"
+        )
+        await shop.receive(bounce.encode())
+        await shop.await_states("failed no_such_address")
+        assert await preview(shop, [shop.customer]) == ["email"]
+
+
+async def test_a_withheld_chat_mail_leaves_the_address_free(tmp_path, mail_servers, monkeypatch):
+    async with open_shop(tmp_path, mail_servers, SETTINGS) as shop:
+        chat = shop.here["ann"].user
+        await shop.call("/api/messages", {"msg": "Hello?"}, "ann")
+        await shop.store.write(customer_profile.update, chat, {"email": shop.ann.address})
+        await shop.question()
+        # As for a bot's notice to an unproven address that has reached its limit.
+        monkeypatch.setattr(authors, "has_person_answered", lambda *_: False)
+        monkeypatch.setattr(mail_limit, "admit_chat_mail", lambda *_: False)
+        await send(shop, [chat])
+        await await_empty_queue(shop)
+        await send(shop, [shop.customer])
+        assert TEXT in text_of((await inbox(shop.ann))[0])
 
 
 async def test_a_queued_notice_fails_after_unsubscribing(tmp_path, mail_servers, monkeypatch):

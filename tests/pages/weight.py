@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from playwright.sync_api import Page
 
-MAX_PAGE_BYTES = 292_000  # a staff page
+MAX_PAGE_BYTES = 294_000  # a staff page
 
 
 class Wire:

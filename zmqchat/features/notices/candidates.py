@@ -204,7 +204,7 @@ def _read_way(database: Database, name: str, outbound: Outbound) -> _Way:
     if channel and channel.active and channel.status is not ChannelStatus.OFF:
         return _Way(Reach.EMAIL, None, channel, channel.to, is_reply=True)
     mail = outbound.mailer.read_outlook(database, name)
-    if mail.status in (MailStatus.READY, MailStatus.FAILING):
+    if mail.status in (MailStatus.READY, MailStatus.BAD_ADDRESS, MailStatus.FAILING):
         return _Way(Reach.EMAIL, None, channel, mail.address)
     return _Way(Reach.CHAT, None, channel)
 

@@ -32,13 +32,18 @@ class NoticeMails:
     ) -> tuple[list[webhooks.Event], set[int]]:
         """Return the events that a chat mail may have, and the seqs of the notices among them."""
         store, customer = self._store, unread[0].conversation
-        seqs = {one.message.seq for one in unread if one.message and one.message.interim}
+        seqs = _list_interim(unread)
         notices = await store.read(notice_addresses.list_notices, customer, seqs) if seqs else seqs
         if not notices:
             return list(unread), notices
         admitted = await store.write(notice_addresses.admit_chat_mail, customer, notices, address)
         withheld = notices - admitted
         return [one for one in unread if one.message and one.message.seq not in withheld], admitted
+
+    async def release(self, unsent: Sequence[webhooks.Event], address: str) -> None:
+        """Undo `admit` for a chat mail that will never leave."""
+        if seqs := _list_interim(unsent):
+            await self._store.write(notice_addresses.release, unsent[0].conversation, seqs, address)
 
     async def note_failure(self, address: str, reason: FailureReason | None) -> None:
         """Call this when any e-mail has failed for good."""
@@ -56,3 +61,7 @@ class NoticeMails:
         token = self._tokens.make(Purpose.UNSUBSCRIBE_NOTICES, claims)
         one_click = f"{base_url}/api/mail/stop-notices?token={token}"
         return MailedNotices(seqs, f"{page_url}#stop-notices={token}", one_click)
+
+
+def _list_interim(events: Sequence[webhooks.Event]) -> set[int]:
+    return {one.message.seq for one in events if one.message and one.message.interim}

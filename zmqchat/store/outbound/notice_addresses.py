@@ -176,3 +176,13 @@ def admit_chat_mail(
             for seq, author, client_id, conversation in _read_notices(database, customer, seqs)
             if claim(database, name_hash, now_ms, author, client_id, address, conversation)
         }
+
+
+def release(transactions: Transactions, customer: str, seqs: Collection[int], address: str) -> None:
+    """Free an address for other conversations, because a chat's e-mail to it was not sent."""
+    database, name_hash = transactions.database, transactions.erased_names.hash_name
+    table = NoticeClaimTable
+    with transactions.write():
+        for _, author, client_id, conversation in _read_notices(database, customer, seqs):
+            is_claim = table.key_hash == _hash_claim(name_hash, author, client_id, address)
+            table.delete().where(is_claim, table.conversation == conversation).execute(database)
