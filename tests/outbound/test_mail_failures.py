@@ -30,10 +30,10 @@ DROPPED, REFUSED, FAILED = Verdict.DROPPED, Verdict.REFUSED, Verdict.FAILED
 AT_RCPT = [
     ("550 5.1.1 <zoe@example.com>: no such user", DROPPED, DROPPED),
     ("550 Mailbox not found", DROPPED, DROPPED),
-    ("550 Sender verify failed: unknown user", FAILED, REFUSED),
+    ("550 Sender verify failed: unknown user", FAILED, DROPPED),
     ("552 5.2.2 mailbox full", DROPPED, DROPPED),
     ("450 4.2.1 later", REFUSED, REFUSED),
-    ("550 Unrouteable address", FAILED, REFUSED),
+    ("550 Unrouteable address", FAILED, DROPPED),
     ("550 5.1.8 unknown domain of the sender", FAILED, DROPPED),
     ("554 5.7.1 relay access denied", FAILED, DROPPED),
     ("530 authentication required", FAILED, FAILED),

@@ -25,6 +25,10 @@ from zmqchat.outbound.results import SendResult
         (Step.DATA, "550 Spam score 9.1 is over the limit", Blame.CONTENT),
         (Step.DATA, "451 4.7.1 The spam filter is unavailable", Blame.UNKNOWN),
         (Step.DATA, "554 5.2.2 mailbox full; QuotaExceededException", Blame.UNKNOWN),
+        (Step.RECIPIENT, "550 5.1.1 <info@fullthrottle.example>: User unknown", Blame.RECIPIENT),
+        (Step.RECIPIENT, "550 <info@plus-size.example>: Daily limit exceeded", Blame.LIMIT),
+        (Step.DATA, "552 Message exceeds the 10 MB limit", Blame.CONTENT),
+        (Step.DATA, "550 Line length limit exceeded", Blame.CONTENT),
         (Step.LOGIN, "535 5.7.8 Wrong password", Blame.SERVER),
     ],
 )

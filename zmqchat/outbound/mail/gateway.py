@@ -16,7 +16,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.outbound.gate import Gate, Priority
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.outgoing_mail import OutgoingMail
-from zmqchat.outbound.mail.refusals import Blame, find_blame, find_reason, is_permanent
+from zmqchat.outbound.mail.refusals import Blame, find_blame, find_reason, is_permanent, names_day
 from zmqchat.outbound.mail.smtp import MailServer
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.reporting import Reporter, is_failing
@@ -206,8 +206,13 @@ class MailGateway:
                 is_about_all or is_recent
             )
             if holds or result.is_limit:
-                record = sending_limits.record_refused
-                await write(record, provider, holds_notices=holds, is_limit=result.is_limit)
+                await write(
+                    sending_limits.record_refused,
+                    provider,
+                    holds_notices=holds,
+                    is_limit=result.is_limit,
+                    names_day=names_day(result.reply),
+                )
 
     @contextlib.asynccontextmanager
     async def _admit(self, priority: Priority, file_bytes: int) -> AsyncIterator[None]:
@@ -302,7 +307,8 @@ class MailGateway:
         if blame is Blame.CONTENT:
             return Verdict.DROPPED
         is_unclear = blame is Blame.UNKNOWN
-        if is_unclear and is_permanent(result) and await self._is_singled_out(to, queued_at_ms):
+        may_be_own = is_unclear or blame is Blame.MAYBE_RECIPIENT
+        if may_be_own and is_permanent(result) and await self._is_singled_out(to, queued_at_ms):
             return Verdict.DROPPED
         others_pass = not is_unclear and await self._has_accepted_since(queued_at_ms)
         if others_pass and blame is Blame.RECIPIENT and is_permanent(result):

@@ -7,6 +7,8 @@ or with none. There is no standard code for a sending limit or for spam, so word
 import enum
 import re
 
+from msgspec.structs import replace
+
 from zmqchat.outbound.mail.submission import Step
 from zmqchat.outbound.results import SendResult
 from zmqchat.protocol.delivery import FailureReason
@@ -19,7 +21,9 @@ _UNKNOWN_USER = re.compile(  # the words of servers that send no status code
     r"|\b(user|mailbox|recipient) (is )?(unknown|not found|(does )?not exist)",
     re.IGNORECASE,
 )
-_TOO_LARGE = re.compile(r"^5\.(3\.4|2\.3)\b|\bsize\b|\btoo (large|big)\b", re.IGNORECASE)
+_TOO_LARGE = re.compile(
+    r"^5\.(3\.4|2\.3)\b|\b(size|length|too (large|big)|\d+ ?[KM]i?B)\b", re.IGNORECASE
+)
 _UNWANTED = re.compile(r"spam|unsolicited|\b(virus|malware|attachment)", re.IGNORECASE)
 _SENDING_LIMIT = re.compile(
     r"^5\.(4\.5|1\.90)\b"  # Google's and Microsoft's daily limits
@@ -28,6 +32,7 @@ _SENDING_LIMIT = re.compile(
     r"|(messages|mails|recipients) per (second|minute|hour|day)",
     re.IGNORECASE,
 )
+_DAILY = re.compile(r"^5\.(4\.5|1\.90)\b|daily|per day|24 ?h", re.IGNORECASE)
 _ANY_LIMIT = re.compile(r"quota|\blimit\b", re.IGNORECASE)  # at RCPT, it may be the recipient's
 _MAILBOX_STATE = re.compile(r"[45]\.2\.[12]\b")  # it is disabled, busy or full
 _SHUTTING_DOWN, _LOGIN_REQUIRED = 421, 530
@@ -48,7 +53,19 @@ def is_permanent(result: SendResult) -> bool:
     return (result.status or 0) >= 500
 
 
+def names_day(result: SendResult) -> bool:
+    """Whether a sending limit says that it is a daily one."""
+    return bool(_DAILY.search(_without_addresses(result).response))
+
+
+def _without_addresses(result: SendResult) -> SendResult:
+    """Servers repeat the recipient, whose address can contain any word."""
+    words = (word for word in result.response.split(" ") if "@" not in word)
+    return replace(result, response=" ".join(words))
+
+
 def find_blame(step: Step, result: SendResult) -> Blame:
+    result = _without_addresses(result)
     if _names_limit(step, result):
         return Blame.LIMIT
     if step in (Step.LOGIN, Step.SENDER) or result.status in (_SHUTTING_DOWN, _LOGIN_REQUIRED):
@@ -83,7 +100,7 @@ def _names_unknown_user(result: SendResult) -> bool:
 
 def find_reason(step: Step, result: SendResult) -> FailureReason:
     """Return the reason that agents see for a failure."""
-    blame = find_blame(step, result)
+    blame, result = find_blame(step, result), _without_addresses(result)
     is_unknown = result.response[2:].startswith("1.") or not _ANY_CODE.match(result.response)
     if blame is Blame.RECIPIENT and is_unknown:
         return FailureReason.NO_SUCH_ADDRESS

@@ -22,6 +22,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
         id = peewee.BigAutoField()
         provider = peewee.CharField(16, unique=True)
         reached_at = peewee.BigIntegerField(null=True)
+        is_daily = peewee.BooleanField(null=True)
         accepted = peewee.BigIntegerField(null=True)
         notices_due_at = peewee.BigIntegerField(null=True)
 

@@ -19,6 +19,7 @@ class SendingLimitTable(Table):
 
     id = peewee.BigAutoField()
     provider = no_names(peewee.CharField(16, unique=True))
-    reached_at = peewee.BigIntegerField(null=True)  # null if no daily limit is known
+    reached_at = peewee.BigIntegerField(null=True)  # null if no limit is known
+    is_daily = peewee.BooleanField(null=True)
     accepted = peewee.BigIntegerField(null=True)  # e-mails in the day before that time
     notices_due_at = peewee.BigIntegerField(null=True)  # until then, personal mail awaits a retry

@@ -1,10 +1,10 @@
 """Decides whether a mail provider has room for a notice. All nodes share these records.
 
-Notices wait while personal mail awaits a retry. After a sending limit, they use at most half of
+Notices wait while personal mail awaits a retry. After a daily limit, they use at most half of
 what the provider had accepted in the day before it, in any 24 hours.
 
-A refusal does not reliably name its period, so every limit is first taken for a daily one. It is
-forgotten if the provider exceeds it within `TRIAL_MS`, as with a limit per minute or per hour.
+That applies only to a daily limit: one that says so, or that lets nothing through for `TRIAL_MS`.
+A limit per minute or per hour only delays notices.
 """
 
 from typing import Any, NamedTuple
@@ -37,12 +37,11 @@ class _Limit(NamedTuple):
     reached_at: int = 0
     accepted: int = 0
     notices_due_at: int = 0
+    is_daily: int = 0
 
     def applies(self, now_ms: int) -> bool:
-        return self.accepted > 0 and now_ms < self.reached_at + LIMIT_LIFETIME_MS
-
-    def is_on_trial(self, now_ms: int) -> bool:
-        return now_ms < self.reached_at + TRIAL_MS
+        is_recent = now_ms < self.reached_at + LIMIT_LIFETIME_MS
+        return bool(self.is_daily and self.accepted) and is_recent
 
 
 def has_room_for_notice(database: Database, provider: str, now_ms: int) -> bool:
@@ -51,9 +50,8 @@ def has_room_for_notice(database: Database, provider: str, now_ms: int) -> bool:
         return False
     if not limit.applies(now_ms):
         return True
-    # During the trial, earlier notices do not count, or none could show that the limit has ended.
-    since_ms = limit.reached_at if limit.is_on_trial(now_ms) else now_ms - DAY_MS
-    return _count(database, provider, since_ms, only_notices=True) < max(1, limit.accepted // 2)
+    notices = _count(database, provider, now_ms - DAY_MS, only_notices=True)
+    return notices < max(1, limit.accepted // 2)
 
 
 def has_accepted_after(database: Database, provider: str, at_ms: int) -> bool:
@@ -69,16 +67,17 @@ def record_accepted(
         _delete_expired.defer(database, now_ms - DAY_MS)
         values = {"provider": provider, "at": started_ms, "is_notice": is_notice}
         insert_row(database, AcceptedMailTable, values)
-        limit = _read(database, provider)
-        is_on_trial = limit.is_on_trial(now_ms)
-        if is_on_trial and _count(database, provider, now_ms - DAY_MS) > limit.accepted:
-            _update(database, provider, reached_at=None, accepted=None)
-        if not is_notice and limit.notices_due_at > now_ms + FOLLOW_UP_MS:
+        if not is_notice and _read(database, provider).notices_due_at > now_ms + FOLLOW_UP_MS:
             _update(database, provider, notices_due_at=now_ms + FOLLOW_UP_MS)
 
 
 def record_refused(
-    transactions: Transactions, provider: str, *, holds_notices: bool, is_limit: bool
+    transactions: Transactions,
+    provider: str,
+    *,
+    holds_notices: bool,
+    is_limit: bool,
+    names_day: bool,
 ) -> None:
     """Record a refusal. It ``holds_notices`` if it concerns personal mail that is retried."""
     database = transactions.database
@@ -86,9 +85,15 @@ def record_refused(
         SendingLimitTable.insert(provider=provider).on_conflict_ignore().execute(database)
         if holds_notices:
             _update(database, provider, notices_due_at=now_ms + RETRY_WAIT_MS)
-        if is_limit and not _read(database, provider).applies(now_ms):
+        if not is_limit or (limit := _read(database, provider)).applies(now_ms):
+            return
+        is_on_trial = limit.reached_at and not limit.is_daily
+        if is_on_trial and not has_accepted_after(database, provider, limit.reached_at):
+            if names_day or now_ms >= limit.reached_at + TRIAL_MS:
+                _update(database, provider, is_daily=True)
+        else:
             accepted = _count(database, provider, now_ms - DAY_MS)
-            _update(database, provider, reached_at=now_ms, accepted=accepted)
+            _update(database, provider, reached_at=now_ms, accepted=accepted, is_daily=names_day)
 
 
 def _read(database: Database, provider: str) -> _Limit:
@@ -99,7 +104,7 @@ def _read(database: Database, provider: str) -> _Limit:
 @PreparedQuery
 def _select_limit(provider: str) -> Any:
     table = SendingLimitTable
-    query = table.select(table.reached_at, table.accepted, table.notices_due_at)
+    query = table.select(table.reached_at, table.accepted, table.notices_due_at, table.is_daily)
     return query.where(table.provider == provider)
 
 
