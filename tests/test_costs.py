@@ -1,16 +1,22 @@
 """The cost of an operation follows its job, not the size of the store."""
 
+import contextlib
 import datetime
 import json
 import re
 
 import pytest
 
+from tests.features.statistics.periods import make_period
 from tests.support.accounts import cheap_hashes, visitor
 from tests.tools.growth import wide
 from tests.tools.growth.everyday import as_admin, measure
 from tests.tools.growth.history import fill_history
+from tests.tools.growth.queries import copy_to_server
 from zmqchat.features.replies.queries import MAX_REPLIES
+from zmqchat.features.statistics import overview, ratings
+from zmqchat.features.statistics.sources import ReportScope
+from zmqchat.store.db.dialects import dialect_from_url
 
 pytestmark = pytest.mark.long
 
@@ -93,13 +99,19 @@ REPORTS = (
     "/api/numbers/conversations?figure=unanswered",
     "/api/numbers/conversations?figure=topics",
     "/api/ratings?",
+    "/api/ratings?label=1",
 )
 
 
-async def measure_reports(folder, customers, topics):
+def fill_regulars(folder, customers, topics):
     folder.mkdir()
     fill_history(folder / "chat.db", 10, recent=0)
     wide.add_regulars(folder / "chat.db", customers, topics)
+    wide.add_detours(folder / "chat.db")
+
+
+async def measure_reports(folder, customers, topics):
+    fill_regulars(folder, customers, topics)
     today = datetime.datetime.now(datetime.UTC).date()
     days = f"from={today - datetime.timedelta(30)}&to={today}"
     async with as_admin(folder) as day:
@@ -117,6 +129,38 @@ async def test_statistics_cost_the_same_if_one_customer_has_all_topics(tmp_path)
         or single[path].calls > 1.5 * spread[path].calls
     ]
     assert not faults, "\n".join(faults)
+
+
+def count_rows_read(server, url, folder, customers, topics):
+    """Return how many rows the server reads for each report that is filtered by a label."""
+    fill_regulars(folder, customers, topics)
+    copy_to_server(folder / "chat.db", url, "topic", "topic_label", "ended_wait", "wait_mark")
+    now = datetime.datetime.now(datetime.UTC)
+    days = str(now.date() - datetime.timedelta(30)), str(now.date())
+    period = make_period(*days, "UTC", int(now.timestamp() * 1000))
+    period.scope = ReportScope(label=1)
+
+    def count():
+        return sum(int(rows) for _, rows in server.run("SHOW GLOBAL STATUS LIKE 'Handler_read%'"))
+
+    database = dialect_from_url(url).database(for_writing=False)
+    with contextlib.closing(database):
+        before = count()
+        assert overview.read(database, period)
+        between = count()
+        assert ratings.read(database, period.days, period.scope, 0, 10).good
+        return between - before, count() - between
+
+
+def test_a_server_reads_no_more_if_one_customer_has_all_topics(server, tmp_path):
+    """Unlike SQLite, MariaDB seeks only by equality in a subquery."""
+    url = server.fresh()
+    spread = count_rows_read(server, url, tmp_path / "spread", customers=30, topics=10)
+    single = count_rows_read(server, url, tmp_path / "single", customers=1, topics=300)
+    assert all(one <= 1.5 * many for one, many in zip(single, spread, strict=True)), (
+        single,
+        spread,
+    )
 
 
 async def test_the_search_after_an_edit_does_not_index_the_library_again(tmp_path):

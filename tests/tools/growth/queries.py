@@ -112,15 +112,16 @@ async def _run_node(database_url: str) -> AsyncIterator[str]:
             yield node.record.url
 
 
-def copy_to_server(path: Path, url: str) -> None:
-    """Copy the tables that a query reads into an empty database."""
-    dialect = dialect_from_url(url)
+def copy_to_server(path: Path, url: str, *more_tables: str) -> None:
+    """Copy the tables that a query reads into a database, in place of their rows."""
+    dialect, tables = dialect_from_url(url), (*_TABLES, *more_tables)
     migrate.migrate(dialect)
     server = dialect.database(for_writing=True, no_timeout=True)
     with contextlib.closing(server), contextlib.closing(sqlite3.connect(path)) as source:
         server.execute_sql("SET foreign_key_checks = 0")
         server.execute_sql("DROP INDEX search_text_tokens ON search_text")  # faster afterwards
-        for table in _TABLES:
+        for table in tables:
+            server.execute_sql(f"DELETE FROM {table}")
             rows = source.execute(f"SELECT * FROM {table}")
             columns = ", ".join(f"`{name}`" for name, *_ in rows.description)
             values = ", ".join("%s" for _ in rows.description)
@@ -129,4 +130,4 @@ def copy_to_server(path: Path, url: str) -> None:
                 with server.atomic():
                     server.cursor().executemany(statement, batch)
         server.execute_sql("CREATE FULLTEXT INDEX search_text_tokens ON search_text (tokens)")
-        server.execute_sql(f"ANALYZE TABLE {', '.join(_TABLES)}")
+        server.execute_sql(f"ANALYZE TABLE {', '.join(tables)}")

@@ -114,6 +114,20 @@ def _add_topic(
     _insert(database, "topic_label", topic_id=topic, label_id=1 + number % len(LABELS))
 
 
+def add_detours(path: Path) -> None:
+    """Let each topic's last question be read late, and let every other one be snoozed first."""
+    with _writing(path) as database:
+        database.execute(
+            "INSERT INTO wait_mark (conversation_id, kind, since, at, start)"
+            " SELECT conversation_id, 'arrival', since, since, since - 1000 FROM ended_wait"
+            " WHERE reason = 'closed'"
+        )
+        database.execute(
+            "UPDATE ended_wait SET reason = 'snoozed', ended_at = ended_at - 1000"
+            " WHERE reason = 'closed' AND id % 2"
+        )
+
+
 def assign_waiting(path: Path, agent: str) -> list[str]:
     """Give the whole queue to an agent of the team "orders", and return its customers."""
     with _writing(path) as database:

@@ -8,6 +8,7 @@ import datetime
 import enum
 import itertools
 import math
+import operator
 import zoneinfo
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any, Literal
@@ -17,8 +18,9 @@ from peewee import SQL, Case, Value, fn
 
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import sources
+from zmqchat.features.statistics.later_closings import LaterClosings
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
-from zmqchat.features.statistics.topic_labels import TopicLabels
+from zmqchat.features.statistics.topic_labels import TopicLabels, keep_labelled
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_history, topics, wait_marks
@@ -64,6 +66,7 @@ QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
 WITH_TARGET = TIMED | {FactKind.UNANSWERED, FactKind.OTHER_END}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
 _WITH_DURATION = TIMED | {FactKind.TOPIC}
+_LOCATE = operator.attrgetter("conversation", "at")
 _KINDS = {int(kind): kind for kind in FactKind}
 
 
@@ -236,16 +239,21 @@ def read_outlasting(
 def find_unanswered_junk(database: Database, period: Period) -> set[int]:
     """Return the conversations with an unanswered wait that is junk. Most of these are no facts."""
     source = sources.ended_waits()
-    query = source.select(period.scope, period.days).select(ConversationTable.id)
+    query = source.select(period.scope, period.days)
+    query = query.select(ConversationTable.id, source.timestamp)
     if period.lag_days:
         query = query.where(source.timestamp <= int(period.cutoff_ms()))
     # CASE spares the answered waits the costlier test.
     is_junk = Case(None, [(source.agent.is_null(), source.is_junk)], 0)
-    return {one for (one,) in fetch_rows(database, query.where(is_junk == 1))}
+    rows = list(fetch_rows(database, query.where(is_junk == 1)))
+    locate = operator.itemgetter(0, 1)
+    rows = keep_labelled(database, rows, period.scope.label, locate, may_have_ended=False)
+    return {conversation for conversation, _ in rows}
 
 
 def _may_begin_before(since: Any, ms: int) -> Any:
-    return (since < ms) | wait_marks.has_any(WaitMarkTable.start < ms)
+    mark = WaitMarkTable
+    return (since < ms) | wait_marks.has_any((mark.since == since) & (mark.start < ms))
 
 
 def _read_stored(
@@ -279,12 +287,33 @@ def _read_stored(
             if began_before is not None:
                 query = query.where(_may_begin_before(since, began_before))
             read_between = _prepare_range(query, source.timestamp)
+            label = period.scope.label if source.topic is None else None
+            is_rating = fact_kind in RATINGS
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
-                yield _to_facts(read_between(database, start, end - 1), rules_at)
+                batch = _to_facts(read_between(database, start, end - 1), rules_at)
+                batch = keep_labelled(database, batch, label, _LOCATE, may_have_ended=is_rating)
+                if fact_kind is FactKind.UNANSWERED:
+                    batch = _apply_closers(database, batch, period.scope)
+                yield batch
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
             yield _read_running(database, source, period)
+
+
+def _apply_closers(database: Database, waits: list[Fact], scope: ReportScope) -> list[Fact]:
+    """Complete the agents of unanswered waits, and then apply what the scope says of agents."""
+    if snoozed := [fact for fact in waits if fact.agent is None]:
+        conversations = {fact.conversation for fact in snoozed}
+        closings = LaterClosings(database, conversations, min(fact.at for fact in snoozed))
+        for fact in snoozed:
+            if closing := closings.first_after(fact.conversation, fact.at):
+                fact.agent, fact.has_bot = closing.author, closing.by_bot
+    kept = [fact for fact in waits if scope.agent in {None, fact.agent or ""}]
+    if not scope.per_agent:
+        for fact in kept:
+            fact.agent = None
+    return kept
 
 
 def _read_running(database: Database, source: ReportSource, period: Period) -> list[Fact]:
@@ -326,6 +355,8 @@ def _to_facts(rows: Iterable[tuple[Any, ...]], rules_at: past_rules.RulesAt) -> 
 
 def _select(source: ReportSource, period: Period, kind: FactKind, row_id: Any, since: Any) -> Any:
     scope = period.scope
+    if kind is FactKind.UNANSWERED:
+        scope = scope._replace(agent=None, per_agent=True)  # left to `_apply_closers`
     query = source.select(scope)
     agent = source.agent if scope.per_agent else SQL("NULL")
     conversation = ConversationTable.id, ConversationTable.customer

@@ -6,7 +6,7 @@ customer, it would read through the topics.
 
 import bisect
 import collections
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Sequence
 from typing import Any, NamedTuple
 
 from peewee import JOIN, fn
@@ -25,10 +25,7 @@ class _LabelledTopic(NamedTuple):
 
 
 class TopicLabels:
-    """The labels of the topics that were open at any time from ``first_ms`` to ``last_ms``.
-
-    It finds the same topics as `sources.ReportSource.topic`, which filters by a label.
-    """
+    """The labels of the topics that were open at any time from ``first_ms`` to ``last_ms``."""
 
     def __init__(
         self, database: Database, conversations: Collection[int], first_ms: int, last_ms: int
@@ -56,6 +53,28 @@ class TopicLabels:
         topic = topics[count - 1]
         is_open = topic.ended_at is None or topic.ended_at >= ms
         return self.of_topic(topic.id) if is_open or may_have_ended else ()
+
+
+def keep_labelled[T](
+    database: Database,
+    rows: Sequence[T],
+    label: int | None,
+    locate: Callable[[T], tuple[int, int]],
+    *,
+    may_have_ended: bool,
+) -> list[T]:
+    """Filter rows by their topic's label, if any. ``locate`` returns a conversation and a time."""
+    if label is None or not rows:
+        return list(rows)
+    places = [*map(locate, rows)]
+    conversations, times = zip(*places, strict=True)
+    first_ms = 0 if may_have_ended else min(times)
+    found = TopicLabels(database, set(conversations), first_ms, max(times))
+    return [
+        row
+        for row, place in zip(rows, places, strict=True)
+        if str(label) in found.at_time(*place, may_have_ended=may_have_ended)
+    ]
 
 
 @PreparedQuery

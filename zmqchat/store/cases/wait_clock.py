@@ -3,6 +3,8 @@
 The queue and the statistics both use `WaitClock`, so they agree on every deadline.
 """
 
+import bisect
+import collections
 from collections.abc import Collection, Mapping
 
 from zmqchat.config.targets import DeadlineRules
@@ -14,11 +16,17 @@ class WaitClock:
     """Applies the marks of some customers to the wait that is stored from ``since`` to ``at``."""
 
     def __init__(self, marks: Mapping[str, Collection[WaitMark]]) -> None:
-        self._marks = marks
+        self._by_wait: dict[tuple[str, int], list[WaitMark]] = collections.defaultdict(list)
+        self._snoozes: dict[str, list[tuple[int, int]]] = {}
+        for customer, own in marks.items():
+            for mark in own:
+                self._by_wait[customer, mark.since].append(mark)
+            snoozes = ((mark.at, mark.start) for mark in own if mark.kind is MarkKind.SNOOZE)
+            self._snoozes[customer] = sorted(snoozes)
 
     def start(self, customer: str, since: int, at: float) -> int:
         """Return the start of the measured wait."""
-        marks = self._marks.get(customer)
+        marks = self._by_wait.get((customer, since))
         return counted_since(marks, since, at) if marks else since
 
     def target_start(
@@ -26,12 +34,12 @@ class WaitClock:
     ) -> int:
         """Return the start for the deadline. A snooze moves it, unless the deadline had passed."""
         start = self.start(customer, since, at)
-        marks = self._marks.get(customer, ())
+        snoozes = self._snoozes.get(customer, [])
         # Snoozes are matched by time, since a withdrawn answer joins two waits.
-        snoozes = sorted((mark.at, mark.start) for mark in marks if mark.kind is MarkKind.SNOOZE)
-        for snoozed_at, ended_at in snoozes:
-            is_in_wait = max(since, start) <= snoozed_at <= at
-            if is_in_wait and snoozed_at <= rules.deadline(customer, start, team=team):
+        first = bisect.bisect_left(snoozes, since, key=lambda one: one[0])
+        end = bisect.bisect_right(snoozes, at, key=lambda one: one[0])
+        for snoozed_at, ended_at in snoozes[first:end]:
+            if start <= snoozed_at <= rules.deadline(customer, start, team=team):
                 # A mail that was read late may have ended the snooze.
                 start = max(snoozed_at, self.start(customer, ended_at, ended_at))
         return start

@@ -1,12 +1,13 @@
-"""Indexes that find a wait's entries and topic without reading its conversation's history."""
+"""Indexes that find a wait's entries, marks and topic without its conversation's history."""
 
 from typing import Any
 
-# If an index of entries began with the conversation, MySQL would drop that of the foreign key.
+# If an index began with the conversation, MySQL would drop that of the foreign key.
 _INDEXES = (
     ("case_entry", "caseentry_reason_conversation", "added_reason, conversation_id"),
     ("case_entry", "caseentry_time_conversation", "create_time, conversation_id"),
     ("topic", "topic_conversation_start", "conversation_id, started_at, first_seq"),
+    ("wait_mark", "waitmark_since_conversation", "since, conversation_id"),
 )
 
 

@@ -32,6 +32,9 @@ class WaitMarkTable(Table):
     at = peewee.BigIntegerField()
     start = peewee.BigIntegerField()
 
+    class Meta:
+        indexes = ((("since", "conversation"), False),)
+
 
 class CaseEntryTable(Table):
     """An entry in a conversation's history: an agent's action, an internal note or a rating."""
