@@ -1,5 +1,7 @@
 """The page where admins manage the team."""
 
+import re
+
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
@@ -111,6 +113,15 @@ def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff:
     page.context.clear_cookies()
     credentials = {"name": name, "password": "another password"}
     expect(page.request.post(f"{staff.urls[0]}/api/sign-in", data=credentials)).to_be_ok()
+
+
+def test_a_corrected_address_gets_a_new_invitation(windows: Windows, staff: Staff) -> None:
+    name = staff.hire("Tom", password=None)
+    page = staff.page(windows, staff.hire("Ida", role=Role.ADMIN), "/team")
+    choose(colleague(page, name), "Edit")
+    page.get_by_role("dialog").get_by_label("E-mail").fill(f"{name}@example.com")
+    page.get_by_role("dialog").get_by_role("button", name="Save").click()
+    expect(page.locator("#link-address")).to_have_value(re.compile("#link=."))
 
 
 def test_team_page_is_for_admins(windows: Windows, staff: Staff) -> None:

@@ -97,6 +97,19 @@ async def test_a_corrected_address_ends_the_mailed_invitation(tmp_path, monkeypa
         assert await alert_address(admin) == ""
 
 
+async def test_a_new_link_is_mailed_only_until_the_first_sign_in(tmp_path, monkeypatch):
+    async with shop(tmp_path, monkeypatch) as (admin, next_token):
+        await invite(admin, email="typo@shop.example")
+        await admin.call("/api/team/accounts/ben", {"email": BEN["email"]})
+        path = "/api/team/accounts/ben/link"
+        assert (await admin.call(path, {}))["emailedTo"] == ""
+        assert (await admin.call(path, {"sendEmail": True}))["emailedTo"] == BEN["email"]
+        data_of(await use(admin, await next_token(INVITATION_PATH)))
+        assert await alert_address(admin) == BEN["email"]
+        await admin.store.write(accounts.set_first_password, "ben", "hash", "Ben", BEN["email"])
+        assert (await admin.call(path, {"sendEmail": True}))["emailedTo"] == ""
+
+
 async def test_alerts_to_a_confirmed_address_wait_for_the_first_sign_in(tmp_path):
     async with admin_node(tmp_path) as admin:
         await invite(admin)

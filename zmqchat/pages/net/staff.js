@@ -86,10 +86,11 @@ export class StaffApi {
 
   /**
    * @param {string} user the account whose password is reset
+   * @param {string} language of the e-mail, which only a colleague who cannot sign in yet gets
    * @returns {Promise<SignInLink>}
    */
-  createLink(user) {
-    return this.#request({ path: `${accountPath(user)}/link`, body: {} });
+  createLink(user, language) {
+    return this.#request({ path: `${accountPath(user)}/link`, body: { sendEmail: true, language } });
   }
 
   /** @param {string} user */

@@ -141,7 +141,6 @@ function updateRow(row, colleague) {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
   const presenceTexts = { here: t("away.off"), away: t("away.on"), gone: t("team.offline") };
-  const isInvited = !canSignIn(colleague) && role !== "bot" && user !== BUILT_IN_ACCOUNT && presence === "gone";
   row.dataset.presence = presence;
   updateAvatar(findElement("avatar"), { account: user, displayName, picture });
   setText(findElement("name"), displayName);
@@ -158,7 +157,7 @@ function updateRow(row, colleague) {
   findElement("unconfirmed-address").hidden = !isUnconfirmed;
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
-  const state = isInvited ? t("team.invited") : presenceTexts[presence];
+  const state = isInvited(colleague) ? t("team.invited") : presenceTexts[presence];
   setText(findElement("state"), imported ? t("team.imported") : state);
   findElement("more").setAttribute("aria-label", t("case.more"));
   setText(findElement("edit"), t(imported ? "team.invite_imported" : "message.edit"));
@@ -297,6 +296,12 @@ function isInvitedAs(colleague, { user, displayName, role, auditor }) {
 }
 
 /** @param {Colleague} colleague */
+function isInvited(colleague) {
+  const { user, role, presence } = colleague;
+  return !canSignIn(colleague) && role !== "bot" && user !== BUILT_IN_ACCOUNT && presence === "gone";
+}
+
+/** @param {Colleague} colleague */
 function canSignIn({ hasPassword, hasSecondFactor, sso }) {
   return hasPassword || hasSecondFactor || sso;
 }
@@ -321,8 +326,10 @@ async function saveChanges({ user, displayName, email, role, auditor }, values) 
   };
   const stored = (await staff.list()).find((colleague) => colleague.user === user);
   refuseIfStale(changes, seenValues, stored);
-  await staff.update(user, changes);
-  return null;
+  const changed = await staff.update(user, changes);
+  // The invitation that went to the former address has ended.
+  const needsLink = changes.email && !changed.disabled && isInvited(changed);
+  return needsLink ? staff.createLink(user, currentLanguage()) : null;
 }
 
 /** @param {Colleague} colleague */
@@ -336,7 +343,7 @@ async function createLink(colleague) {
   if (sso && !(await confirmDialog(unlinkQuestion, answers))) return;
   const hasLocalSignIn = hasPassword || (hasSecondFactor && !sso);
   if (hasLocalSignIn && !(await confirmDialog(question, answers))) return;
-  const link = await attempt(() => staff.createLink(user));
+  const link = await attempt(() => staff.createLink(user, currentLanguage()));
   if (link === undefined) return;
   showLink(link, displayName);
   await roster.load();

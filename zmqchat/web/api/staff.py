@@ -38,6 +38,13 @@ class Invitation(msgspec.Struct, rename="camel"):
     imported: bool = False  # enable the imported account with this name, instead of adding one
 
 
+class LinkRequest(msgspec.Struct, rename="camel"):
+    """Options for a new sign-in link."""
+
+    send_email: bool = False  # also e-mail it as an invitation, if its owner cannot sign in yet
+    language: Annotated[str, msgspec.Meta(max_length=35)] = "en"  # of that e-mail
+
+
 class AccountChange(msgspec.Struct, rename="camel"):
     """Changes to an account; fields that are None are left unchanged."""
 
@@ -85,15 +92,29 @@ class StaffHandler(ApiHandler):
             raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
         return account
 
-    async def create_link(self, user: str, mailed_link: str = "") -> SignInLink:
-        store = self.services.store
+    async def create_link(self, user: str, to: str, language: str) -> SignInLink:
+        """Also e-mail it as an invitation, if ``to`` has the account's address."""
+        store, outbound = self.services.store, self.services.outbound
+        is_mailed = to and await outbound.can_send_links()
+        mailed_link = accounts.new_link_token() if is_mailed else ""
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
-        link = await store.write(
+        token = await store.write(
             accounts.invite, user, by=self.caller.user, mailed_link=mailed_link
         )
         self.services.chat.notify_account_changed()
         await self.services.settings.propagate_change()
-        return SignInLink(user, link, expires_at)
+        link = SignInLink(user, token, expires_at)
+        if is_mailed:
+            link.email_problem = await outbound.send_invitation(
+                to=to,
+                user=user,
+                path=INVITATION_PATH + mailed_link,
+                language=language,
+                inviter=self.caller.display_name,
+                hours=accounts.INVITATION_MINUTES // 60,
+            )
+            link.emailed_to = "" if link.email_problem else to
+        return link
 
     async def describe(self, members: list[AccountRecord]) -> list[StaffAccount]:
         users_with_factor = await self.services.store.read(factors.enrolled_users)
@@ -170,21 +191,8 @@ class AccountsHandler(StaffHandler):
             auditor=body.auditor,
             by=self.caller.user,
         )
-        outbound = self.services.outbound
-        is_mailed = body.send_email and account.email and await outbound.can_send_links()
-        mailed_link = accounts.new_link_token() if is_mailed else ""
-        link = await self.create_link(name, mailed_link)
-        if is_mailed:
-            link.email_problem = await outbound.send_invitation(
-                to=account.email,
-                user=name,
-                path=INVITATION_PATH + mailed_link,
-                language=body.language,
-                inviter=self.caller.display_name,
-                hours=accounts.INVITATION_MINUTES // 60,
-            )
-            link.emailed_to = "" if link.email_problem else account.email
-        self.respond(link)
+        to = account.email if body.send_email else ""
+        self.respond(await self.create_link(name, to, body.language))
 
 
 class AccountChangesHandler(StaffHandler):
@@ -239,12 +247,17 @@ class AccountLinkHandler(StaffHandler):
         "/api/team/accounts/{user}/link",
         Right.ADMIN,
         "Create a new sign-in link, as for an invitation",
+        request=LinkRequest,
         response=SignInLink,
         scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
         """The old password, sessions, tokens, second factors and e-mail address are removed."""
-        self.respond(await self.create_link((await self.get_team_member(user)).name))
+        body = self.parse_body(LinkRequest) if self.request.body else LinkRequest()
+        account, store = await self.get_team_member(user), self.services.store
+        is_mailed = body.send_email and not await store.read(accounts.has_credentials, account)
+        to = account.email if is_mailed else ""
+        self.respond(await self.create_link(account.name, to, body.language))
 
 
 class FactorResetHandler(StaffHandler):
