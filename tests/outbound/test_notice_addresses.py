@@ -87,6 +87,7 @@ async def test_a_chat_shows_a_notice_that_it_no_longer_e_mails(tmp_path, mail_se
         await send(shop, [shop.customer])
         notice = (await inbox(shop.ann, 2))[1]
         assert "#stop=" not in text_of(notice)
+        assert "we send to many customers?" in text_of(notice)
         await unsubscribe(shop, token_in(notice))
         assert await send(shop, [shop.customer], "More news.", "n2") == [4]
         await shop.answer("It is blue.")

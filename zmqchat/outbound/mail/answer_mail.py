@@ -107,6 +107,11 @@ class AnswerContent(NamedTuple):
     rating_translator: Translator | None = None  # if their language is not that of the mail
     notices: MailedNotices | None = None
 
+    @property
+    def has_only_notices(self) -> bool:
+        notices = self.notices
+        return notices is not None and all(one.seq in notices.seqs for one in self.answers)
+
     def list_attached(self) -> list[tuple[File, bytes]]:
         files = (answer.file for answer in self.answers if answer.file)
         return [(one, self.attachments[one.id]) for one in files if one.id in self.attachments]
@@ -142,7 +147,7 @@ def build_answer_email(
     subject = subject or _default_subject(t, shop, is_notice=_is_notice(content, links))
     mail = new_mail(name, sender, to, subject_prefix + subject, message_id)
     notices = content.notices
-    if links and notices and all(answer.seq in notices.seqs for answer in content.answers):
+    if links and notices and content.has_only_notices:
         links, notices = ChatLinks(links.open, *notices[1:]), None
     if stop := links or notices:
         offer_unsubscribe(mail, stop.one_click_unsubscribe)
@@ -324,7 +329,9 @@ class _Writer:
         note = t("answer_mail.reply" if self._content.reads_replies else "answer_mail.note")
         chat = [self._line(note), self._link(t("answer_mail.open"), links.open)]
         stop = [self._link(t("mail.stop"), links.unsubscribe, _PLAIN_LINK_STYLE)]
-        if not self._content.is_verified:
+        if self._content.has_only_notices:
+            stop.insert(0, self._line(t("mail.notices_intro")))
+        elif not self._content.is_verified:
             stop.insert(0, self._line(t("answer_mail.why")))
         yield _paragraph([_join(chat, " ", " ")])
         private = self._line(t("answer_mail.private"))
