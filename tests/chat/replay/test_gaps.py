@@ -61,7 +61,7 @@ async def test_running_and_fresh_desks_count_the_same_messages_as_unread(start):
     """A bot answers without marking the question as read."""
     stories = {
         "question answer question": 1,
-        "answer question notice": 2,
+        "answer question notice": 1,
         "answer notice": 0,
         "answer notice question": 1,
         "read notice": 0,
