@@ -74,6 +74,7 @@ def test_db_compact_shrinks_file_after_purge(
     (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
     assert "does not exist yet" in run("db", "compact").err[0]
     run("db", "migrate")
+    empty = place.path.stat().st_size
     place.fill(conversations=10, messages=10_000)
     size = place.path.stat().st_size
     assert run("purge", "--files-only", "--older-than", "1d", "--yes").out.startswith(
@@ -91,7 +92,7 @@ def test_db_compact_shrinks_file_after_purge(
     compacted = run("db", "compact")
     assert (compacted.code, compacted.err) == (SUCCESS, [])
     assert ": reclaimed " in compacted.out
-    assert place.path.stat().st_size < size / 2
+    assert place.path.stat().st_size - empty < (size - empty) / 10
     assert "10 conversations, 0 messages" in run("db", "status").out
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
     assert "0 MB free" in run("db", "compact").err[0]
