@@ -97,7 +97,7 @@ def test_retention_that_deletes_data_needs_confirmation(run):
     assert import_text(run, text).code == SUCCESS  # the period has not changed
 
 
-def test_import_converts_values_and_warns_of_surprises(run):
+def test_import_converts_values_and_reads_numbers_as_decimal(run):
     run("init")
     run("db", "migrate")
     text = """\
@@ -106,8 +106,10 @@ support: {hours: {closed: [12-31..01-01]}}
 retention: {files_days: 030}
 routing: {reaction_s: 1:30}
 """
-    (warning,) = import_text(run, text).err
-    assert warning.startswith("warning: settings.yaml: line 4: routing.reaction_s: 1:30 is read")
+    (error,) = import_text(run, text).err
+    assert error.endswith("reaction_s: expected a whole number from 1 to 86,400, got 1:30")
+    assert exported(run) == {}
+    assert import_text(run, text.replace("1:30", "90")).err == []
     assert exported(run) == {
         "teams": [{"id": "norge", "name": "1814", "languages": ["no"]}],
         "support": {"hours": {"closed": ["12-31", "01-01"]}},
