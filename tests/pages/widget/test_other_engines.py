@@ -131,6 +131,7 @@ def test_widget_and_full_page_share_a_customer_until_shutdown(tmp_path, engine):
             page = shop.origin + shop.page(calls)
             browser.get(page)
             window.open_widget()
+            window.visible("#text").click()  # a user's chat is online before it has the focus
             window.type("Where is my parcel?")
             window.toggle_widget(is_open=True)
             browser.get(full_page)

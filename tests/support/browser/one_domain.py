@@ -12,7 +12,9 @@ from tests.support.ports import free_ports
 def resolve_locally(folder: Path, domain: str) -> tuple[str, str]:
     """Return the environment in which a program finds another domain's shop and chat here."""
     hosts = folder / "hosts"
-    hosts.write_text(f"127.0.0.1 www.{domain}\n127.0.0.1 chat.{domain}\n")
+    # GLib asks for both families at once, and can report the failure of one as the result.
+    addresses, names = ("127.0.0.1", "::ffff:127.0.0.1"), ("www", "chat")
+    hosts.write_text("".join(f"{one} {name}.{domain}\n" for one in addresses for name in names))
     wrapper = next(Path("/usr/lib").glob("*/libnss_wrapper.so"))
     return f"LD_PRELOAD={wrapper}", f"NSS_WRAPPER_HOSTS={hosts}"
 
