@@ -104,8 +104,9 @@ async def test_a_mistyped_address_gets_one_link_that_its_holder_cannot_use(tmp_p
         tokens = team.admin.node.services.tokens
         claims = tokens.read(Purpose.CONFIRM_ADDRESS, UserToken, right_token, 0)
         expired = msgspec.structs.replace(claims, exp=claims.iat - 1)
-        for bad in (token, "", tokens.make(Purpose.CONFIRM_ADDRESS, expired)):
-            assert error_of(await team.confirm(bad, team.maya)) == FORBIDDEN
+        assert error_of(await team.confirm(token, team.maya)) == FORBIDDEN
+        for bad in ("", tokens.make(Purpose.CONFIRM_ADDRESS, expired)):
+            assert error_of(await team.confirm(bad, team.maya)) == (400, "bad_argument")
         assert not await team.is_confirmed()
         for _ in range(2):
             assert data_of(await team.confirm(right_token, team.maya))["emailConfirmed"]

@@ -8,6 +8,8 @@ import { tabStorage } from "../ui/browser/storage.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 
+const BAD_LINK_CODES = ["bad_argument", "forbidden"];
+
 export class ConfirmAddressCard {
   #state = liveRegion();
   #nextStep = hint();
@@ -50,7 +52,7 @@ export class ConfirmAddressCard {
       setText(this.#result, "");
       this.#onChange(profile);
     } catch (error) {
-      const isInvalid = error instanceof Refused && error.code === "forbidden";
+      const isInvalid = error instanceof Refused && BAD_LINK_CODES.includes(error.code);
       setText(this.#result, isInvalid ? t("own_address.bad_link") : describeError(error));
       if (!isInvalid) return;
       this.#token = "";

@@ -144,7 +144,7 @@ class EmailConfirmationHandler(OwnProfileHandler):
         try:
             token = self.sign_ins.authenticator.read_token(Purpose.CONFIRM_ADDRESS, text)
         except BadToken:
-            raise Refused(ErrorCode.FORBIDDEN, "the link is invalid or has expired") from None
+            raise Refused(ErrorCode.BAD_ARGUMENT, "token: it is invalid or has expired") from None
         if token.sub != user:
             raise Refused(ErrorCode.FORBIDDEN, "the link is for another account")
         account = await self.services.store.write(confirmations.confirm, user, token.jti)
