@@ -81,6 +81,7 @@ NOT_EXPORTED = {
     "alert_step": "the progress of an alert; its notifications are exported",
     "alert_throttle": "when an agent was last alerted",
     "service_notification": "about a service",
+    "notice_claim": "a hash that prevents a second e-mail; the notice itself is exported",
 }
 # The tables about conversations, or with free text, that have no purge rule, and why.
 NOT_PURGED = {

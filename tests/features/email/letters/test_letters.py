@@ -29,12 +29,12 @@ from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import conversation_lists, files, scheduled
 from zmqchat.store.models import (
+    CancelledMessageTable,
     ConversationTable,
     EventTable,
     FileTable,
     MessageTable,
     ScheduledMessageTable,
-    SsoNonceTable,
     UserTable,
     fetch_rows,
     tables,
@@ -535,7 +535,7 @@ async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path, i
         await asyncio.to_thread(backup.save, config.database, saved)
         assert (await act(shop, "cancel")).code == 200
         if not is_recorded:
-            await shop.store.write(lambda one: SsoNonceTable.delete().execute(one.database))
+            await shop.store.write(lambda one: CancelledMessageTable.delete().execute(one.database))
     await asyncio.to_thread(backup.restore, config.database, DATA, saved, desk=DESK)
     settings = {key: getattr(config, key) for key in ("database", "auth", "mailboxes", "teams")}
     async with one_node(tmp_path, **settings) as node:
