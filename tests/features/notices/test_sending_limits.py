@@ -16,7 +16,7 @@ from zmqchat.features.email.answers.channel import GATHER_MS
 from zmqchat.outbound import gate
 from zmqchat.store.db import believed_date
 from zmqchat.store.messages import customer_profile, delivery_states
-from zmqchat.store.outbound import backlog
+from zmqchat.store.outbound import backlog, sending_limits
 
 pytestmark = pytest.mark.long
 
@@ -153,6 +153,7 @@ async def test_500_notices_arrive_and_answers_take_the_next_free_place(tmp_path,
 
 
 async def test_an_answer_takes_the_notice_before_it_along(tmp_path, monkeypatch):
+    monkeypatch.setattr(sending_limits, "MIN_DAILY_MAILS", 6)
     async with limited_shop(tmp_path, monkeypatch, 99, 6) as shop:
         provider, names = shop.provider, await shop.add_customers(12)
         await shop.write_to_all(names)

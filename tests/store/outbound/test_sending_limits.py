@@ -5,7 +5,8 @@ from zmqchat.store.outbound import sending_limits
 from zmqchat.store.outbound.sending_limits import DAY_MS, FOLLOW_UP_MS, LIMIT_LIFETIME_MS, TRIAL_MS
 
 
-async def test_notices_get_half_of_a_daily_limit_and_wait_for_refused_answers(db):
+async def test_notices_get_half_of_a_daily_limit_and_wait_for_refused_answers(db, monkeypatch):
+    monkeypatch.setattr(sending_limits, "MIN_DAILY_MAILS", 6)
     now = [1_800_000_000_000]
     async with opened(db, clock=lambda: now[0]) as store:
 
@@ -48,3 +49,7 @@ async def test_notices_get_half_of_a_daily_limit_and_wait_for_refused_answers(db
         now[0] += DAY_MS
         await refuse()
         assert await fill(most=20) == 20, "passing limits halve nothing"
+
+        assert await fill("c", most=5) == 5
+        await refuse("c", names_day=True)
+        assert await fill("c") == 6, "so few e-mails do not show the quota"

@@ -20,6 +20,8 @@ from zmqchat.store.outbound.event_queue import MAX_BACKOFF_MS, MAX_NOTICE_AGE_MS
 
 DAY_MS = 24 * 3600 * 1000
 TRIAL_MS = 2 * 3600 * 1000
+# A limit that allowed fewer e-mails says nothing about the quota: other programs have used it up.
+MIN_DAILY_MAILS = 20
 LIMIT_LIFETIME_MS = MAX_NOTICE_AGE_MS
 RETRY_WAIT_MS = MAX_BACKOFF_MS + 120_000  # by then, refused mail has had its next attempt
 FOLLOW_UP_MS = 5000  # after personal mail is accepted, the rest of it is retried in this time
@@ -41,7 +43,7 @@ class _Limit(NamedTuple):
 
     def applies(self, now_ms: int) -> bool:
         is_recent = now_ms < self.reached_at + LIMIT_LIFETIME_MS
-        return bool(self.is_daily and self.accepted) and is_recent
+        return bool(self.is_daily) and self.accepted >= MIN_DAILY_MAILS and is_recent
 
 
 def has_room_for_notice(database: Database, provider: str, now_ms: int) -> bool:
@@ -51,7 +53,7 @@ def has_room_for_notice(database: Database, provider: str, now_ms: int) -> bool:
     if not limit.applies(now_ms):
         return True
     notices = _count(database, provider, now_ms - DAY_MS, only_notices=True)
-    return notices < max(1, limit.accepted // 2)
+    return notices < limit.accepted // 2
 
 
 def has_accepted_after(database: Database, provider: str, at_ms: int) -> bool:
