@@ -120,8 +120,14 @@ def test_a_corrected_address_gets_a_new_invitation(windows: Windows, staff: Staf
     page = staff.page(windows, staff.hire("Ida", role=Role.ADMIN), "/team")
     choose(colleague(page, name), "Edit")
     page.get_by_role("dialog").get_by_label("E-mail").fill(f"{name}@example.com")
-    page.get_by_role("dialog").get_by_role("button", name="Save").click()
+    with page.expect_request("**/link") as corrected:
+        page.get_by_role("dialog").get_by_role("button", name="Save").click()
+    assert corrected.value.post_data_json["sendEmail"]
     expect(page.locator("#link-address")).to_have_value(re.compile("#link=."))
+    page.keyboard.press("Escape")
+    with page.expect_request("**/link") as replaced:
+        choose(colleague(page, name), "New link")
+    assert replaced.value.post_data_json == {}, "the address may be a stranger's"
 
 
 def test_team_page_is_for_admins(windows: Windows, staff: Staff) -> None:

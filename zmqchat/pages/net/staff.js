@@ -86,11 +86,12 @@ export class StaffApi {
 
   /**
    * @param {string} user the account whose password is reset
-   * @param {string} language of the e-mail, which only a colleague who cannot sign in yet gets
+   * @param {string} [mailLanguage] if given, a colleague who cannot sign in yet is also e-mailed
    * @returns {Promise<SignInLink>}
    */
-  createLink(user, language) {
-    return this.#request({ path: `${accountPath(user)}/link`, body: { sendEmail: true, language } });
+  createLink(user, mailLanguage) {
+    const body = mailLanguage ? { sendEmail: true, language: mailLanguage } : {};
+    return this.#request({ path: `${accountPath(user)}/link`, body });
   }
 
   /** @param {string} user */

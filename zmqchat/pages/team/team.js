@@ -343,7 +343,8 @@ async function createLink(colleague) {
   if (sso && !(await confirmDialog(unlinkQuestion, answers))) return;
   const hasLocalSignIn = hasPassword || (hasSecondFactor && !sso);
   if (hasLocalSignIn && !(await confirmDialog(question, answers))) return;
-  const link = await attempt(() => staff.createLink(user, currentLanguage()));
+  // It is not e-mailed: the admin may be replacing an invitation that has reached a stranger.
+  const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
   showLink(link, displayName);
   await roster.load();
