@@ -26,7 +26,7 @@ async def test_only_a_done_conversation_costs_a_read_for_its_rating(tmp_path, mo
         await there.cases.act(agent, "done", Close(author_of(agent)))
         offers = record_calls(monkeypatch, here.cases, "offer_rating")
         done, empty = await here.enter("done"), await here.enter("empty")
-        empty.session.was_done = True
+        empty.session.case = done.session.case
         for client in (await here.enter("open"), await here.enter("done", v1=False), empty, done):
             await here.publish_session(client.session)
         assert offers == [done.session]

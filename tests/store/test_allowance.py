@@ -59,7 +59,9 @@ async def test_bot_that_cannot_reach_a_customer_leaves_them_waiting(db):
     async with opened(db) as store:
         await store.write(bots.renew, "robo", None)
         zoe = await store.write(add_customer, "shop", "1")
-        answer = replace(draft(zoe, "Hi", agent="robo", client_id="a"), assigns_case=False)
+        answer = replace(
+            draft(zoe, "Hi", agent="robo", client_id="a"), assigns_case=False, by_bot=True
+        )
         change_rules(store, messengers={"shop": LIMITED})
         assert not (await send(store, answer)).duplicate
         await send(store, draft(zoe, "?"))

@@ -4,10 +4,12 @@ If a mesh frame is lost, `recovery` finds the newer version in the database and 
 again.
 
 Customers never receive the case. They only learn whether they can rate their conversation, which is
-possible once the case is done.
+possible once the case is done, and whose turn it is, if a bot can answer.
 """
 
+import contextlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
 
 import msgspec
 
@@ -28,16 +30,32 @@ from zmqchat.protocol.cases import (
     Status,
 )
 from zmqchat.protocol.client_events import Rate, Role
-from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
+from zmqchat.protocol.client_frames import (
+    encode_case,
+    error_frame,
+    rate_frame,
+    text_frame,
+    turn_frame,
+)
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.protocol.names import MAX_NAME_CHARS, mark_hidden_text
-from zmqchat.store.cases import cases, duplicates, forwards, references, snooze, spam
+from zmqchat.store.cases import (
+    bot_work,
+    cases,
+    duplicates,
+    forwards,
+    references,
+    snooze,
+    spam,
+    turn_rules,
+)
 from zmqchat.store.cases.case_events import (
     Action,
     Block,
     BlockSpam,
     Give,
     GiveBack,
+    MarkUnanswered,
     Mentioned,
     Reopen,
     Snooze,
@@ -114,6 +132,8 @@ class Cases:
         if isinstance(action, Give) and action.note:
             by, text, by_program = self._prepare_note(agent, action.note)
             action = msgspec.structs.replace(action, by=by, note=text, by_program=by_program)
+        elif isinstance(action, MarkUnanswered) and action.note:
+            action = msgspec.structs.replace(action, note=self._store.mask(action.note))
         elif isinstance(action, Snooze) and action.reminder:
             by, text, by_program = self._prepare_note(agent, action.reminder)
             action = msgspec.structs.replace(action, by=by, reminder=text, by_program=by_program)
@@ -127,6 +147,9 @@ class Cases:
             if not repeat.is_newest:
                 raise
             change = repeat.case, repeat.entry  # its node may have died before the steps below
+        if change[1].id == cases.UNSTORED:
+            self.publish(conversation, change[0])
+            return change
         self.publish(conversation, *change)
         if isinstance(action, Reopen | UndoSpam):
             self.publish_all(await self._store.write(duplicates.undo, conversation, action.by))
@@ -230,6 +253,31 @@ class Cases:
         self._hub.send(conversation, Audience.DESK, push)
         self._on_sent(conversation)
 
+    # Bots.
+
+    def send_turn(self, session: Session, case: Case) -> None:
+        """Send a customer whose turn it is, if that has changed."""
+        now_ms = self._store.time.now_ms()
+        version, *known = session.turn
+        has_bot = now_ms < self._store.rules.bots_answer_until_ms
+        if case.version < version or not (has_bot or version):
+            return
+        topic = "done" if case.status is Status.DONE else "person" if case.for_person else "bot"
+        until = case.bot_until or ""
+        session.turn = (case.version, topic, until)
+        if known != [topic, until]:
+            until_ms = round(datetime.fromisoformat(until).timestamp() * 1000) if until else 0
+            is_working = turn_rules.is_working(until_ms, now_ms)
+            session.push(turn_frame(topic, until_ms - now_ms if is_working else 0))
+
+    def close_confirmed(self, customer: str) -> None:
+        self._tasks.spawn(self._close_confirmed(customer))
+
+    async def _close_confirmed(self, customer: str) -> None:
+        with contextlib.suppress(StoreUnavailable):  # the topic stays open, with its answer
+            if update := await self._store.write(bot_work.close_confirmed, customer):
+                self.publish(customer, *update)
+
     # Ratings.
 
     def offer_rating(self, session: Session) -> None:
@@ -289,6 +337,9 @@ class Cases:
         except msgspec.DecodeError:  # sent by a node running a newer release
             return
         entry = data.entry
+        for session in self._hub.sessions_by_user(frame.conversation):
+            if session.v1 and not session.is_agent:
+                self.send_turn(session, data.case)
         if data.case.status is Status.DONE and (not entry or entry.reason == ClosingReason.THANKS):
             # The page hid the rating form when the customer said thanks, so offer it again.
             for session in self._hub.sessions_by_user(frame.conversation):

@@ -34,6 +34,7 @@ class TeamDirectory:
         # Who handles a team without members: the enabled admins, or None for all agents.
         self.substitutes: frozenset[str] | None = None
         self.auditors: frozenset[str] = frozenset()
+        self.bots_answer_until_ms = 0.0  # see `StoreRules`
         self.staff: Mapping[str, StaffMember] = {}
         self.public_profiles: Mapping[str, PublicProfile] = {}  # by display name
         self._members: dict[str, frozenset[str]] = {}
@@ -69,8 +70,9 @@ class TeamDirectory:
         self, config: Config, staff: Mapping[str, StaffMember], referenced_teams: frozenset[str]
     ) -> None:
         """Replace the contents. ``referenced_teams`` are those that conversations refer to."""
-        previous_state = (self.by_id, self.restricted, self._members, self._viewers)
+        previous_state = self._get_state()
         self.staff = staff
+        self.bots_answer_until_ms = max((one.answers_until_ms for one in staff.values()), default=0)
         self.public_profiles = public_profiles(staff.values()) if config.support.show_agents else {}
         self.by_id = {team.id: team for team in config.teams}
         self.deleted = referenced_teams.difference(self.by_id)
@@ -84,19 +86,23 @@ class TeamDirectory:
         admins = frozenset(name for name in active_names if staff[name].role is Role.ADMIN)
         self.substitutes = admins if self.restricted else None
         self._viewers = {name: self._build_viewer(name, staff[name]) for name in staff}
-        if previous_state != (self.by_id, self.restricted, self._members, self._viewers):
+        if previous_state != self._get_state():
             for callback in self._callbacks:
                 try:
                     callback()
                 except Exception:  # the other components must still get the change
                     log.exception("cannot apply the changed teams")
 
+    def _get_state(self) -> object:
+        return self.by_id, self.restricted, self._members, self._viewers, self.bots_answer_until_ms
+
     def _build_viewer(self, name: str, account: StaffMember) -> Viewer:
         if account.auditor:
             return Viewer(name, auditor=True)
         teams = frozenset(account.teams & self.by_id.keys())
         led = teams & account.led_teams
-        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, led_teams=led)
+        visible, is_bot = self._visible_teams(account.role, teams), account.role is Role.BOT
+        return Viewer(name, visible, teams=teams, led_teams=led, is_bot=is_bot)
 
     def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:
         return own_teams if self.restricted and role is Role.AGENT else None

@@ -19,7 +19,7 @@ ANNA = Author("anna", "Anna")
 QUESTION = draft("zoe", "Where is it?")
 REQUEST = replace(QUESTION, msg="Talk to a person", wants_person=True)
 ANSWER = replace(draft("zoe", "Here.", agent="Anna"), author="anna")
-BY_BOT = replace(ANSWER, author="faq", agent="FAQ", assigns_case=False)
+BY_BOT = replace(ANSWER, author="faq", agent="FAQ", assigns_case=False, by_bot=True)
 
 
 async def test_only_a_person_ends_the_wait(db):

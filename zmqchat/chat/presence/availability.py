@@ -3,7 +3,7 @@
 - An agent with an open session is *present* unless marked as away, either manually or after a
   period of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
-- Connected bots also keep their cases, but a bot alone does not make the desk staffed.
+- A connected bot is listed as available, but staffs no desk and keeps no case; see `turn_rules`.
 - Auditors never count as present, since they cannot answer.
 """
 
@@ -75,7 +75,7 @@ class AgentAvailability:
 
     def list_reserving(self, user: str) -> list[str]:
         """List the user's colleagues who are available, or have only just left."""
-        return sorted(self._available.union(self._grace_deadlines) - {user})
+        return sorted(self._available.union(self._grace_deadlines) - self._bots - {user})
 
     async def list_agents(self) -> Sequence[AccountRecord]:
         """Read all agents and bots. Desks that connect together share a read."""

@@ -51,6 +51,11 @@ class Identity(NamedTuple):
         return self.scopes is None or scope in self.scopes
 
     @property
+    def cannot_answer(self) -> bool:
+        """Whether this is a bot that cannot read questions. Its messages are notices by default."""
+        return self.role is Role.BOT and not self.has_scope(Scope.READ)
+
+    @property
     def is_admin(self) -> bool:
         return self.role is Role.ADMIN or self.is_admin_by_scope
 

@@ -10,7 +10,7 @@ from zmqchat.features.alerts.decisions import AlertDecision, Destination
 from zmqchat.features.alerts.rules import Roster, decide, next_deadline_ms, wrote_while_closed
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.live import LiveSettings
-from zmqchat.store.accounts import accounts, bots, devices, sso_sessions
+from zmqchat.store.accounts import accounts, devices, sso_sessions
 from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.database import Store
 from zmqchat.store.db.clock import Pause
@@ -148,7 +148,7 @@ class Alerter:
         # Read this before reading the cases, so that the commit can detect a concurrent decision.
         previous_ms = decisions.last_decision_ms(database)
         viewing_desk = looking.list_agents(database, now_ms)
-        roster = self._build_roster(database, contacts, reachable, viewing_desk)
+        roster = self._build_roster(contacts, reachable, viewing_desk)
         if only_live:
             cases = unattended.read_queued(database, context, context.here)
         else:
@@ -175,7 +175,6 @@ class Alerter:
 
     def _build_roster(
         self,
-        database: Database,
         contacts: Sequence[AgentContact],
         reachable: set[Destination],
         viewing_desk: set[str],
@@ -187,12 +186,5 @@ class Alerter:
             viewing_desk=viewing_desk,
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
-            has_bots=self._has_bots(database),
             substitutes=teams.substitutes,
         )
-
-    def _has_bots(self, database: Database) -> bool:
-        staff = self._settings.teams.staff
-        names = (name for name, one in staff.items() if one.active and one.role is Role.BOT)
-        found = (accounts.find(database, name) for name in names)
-        return any(bots.handles_cases(database, bot) for bot in found if bot is not None)

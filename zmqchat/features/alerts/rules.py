@@ -19,6 +19,7 @@ from zmqchat.config import Config
 from zmqchat.config.site_hours import get_hours_site, is_open
 from zmqchat.features.alerts.decisions import AlertDecision, Destination, LastAlert
 from zmqchat.features.alerts.unattended import EscalationStep, UnattendedCase
+from zmqchat.store.cases.turn_rules import is_working
 from zmqchat.store.notifications.notifications import Medium, Notification, NotificationKind
 
 # Minimum time between notifications: one minute, plus the delay in detecting a waiting customer.
@@ -26,7 +27,6 @@ FLOOD_WINDOW_MS = 65_000
 MAIL_INTERVAL_MS = 15 * 60_000
 REPLACE_INTERVAL_MS = 60_000  # between push notifications about the same customer
 SUMMARY_COOLDOWN_MS = 5 * 60_000  # how long a summary suppresses pushes about new messages
-BOT_GRACE_MS = 2500  # lets a bot answer first
 
 
 class Roster(NamedTuple):
@@ -37,7 +37,6 @@ class Roster(NamedTuple):
     viewing_desk: Set[str]  # agents who are viewing the desk page, and so need no alert
     reachable: Set[Destination]
     members: Mapping[str | None, Set[str]]  # by team
-    has_bots: bool = False
     substitutes: Set[str] | None = None  # who handles a team without members; None for all agents
 
     def agents_on_duty(self, team: str | None) -> Set[str]:
@@ -215,7 +214,7 @@ def next_deadline_ms(
     """Return the earliest time at which `decide` can give a different result for the same input."""
     times = [(now_ms // 60_000 + 1) * 60_000]  # opening hours start on the minute
     for case in cases:
-        times.append(case.since_ms + BOT_GRACE_MS)
+        times.append(case.bot_until_ms or 0)
         if started_ms := case.steps.get(EscalationStep.ASSIGNEE):
             times += _escalation_times(case, started_ms, config)
     for interval_ms in (REPLACE_INTERVAL_MS, FLOOD_WINDOW_MS, MAIL_INTERVAL_MS):
@@ -234,12 +233,13 @@ def _reached_steps(
     alerts = config.alerts
     if (
         alerts.morning_email
+        and not is_working(case.bot_until_ms, now_ms)
         and EscalationStep.MORNING not in case.steps
         and wrote_while_closed(case, config)
     ):
         yield EscalationStep.MORNING
     if EscalationStep.ASSIGNEE not in case.steps:
-        if roster.is_watched(case) or (roster.has_bots and now_ms < case.since_ms + BOT_GRACE_MS):
+        if roster.is_watched(case) or is_working(case.bot_until_ms, now_ms):
             return
         yield EscalationStep.ASSIGNEE
     started_ms = case.steps.get(EscalationStep.ASSIGNEE, now_ms)

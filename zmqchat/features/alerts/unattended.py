@@ -12,14 +12,13 @@ from zmqchat.protocol.cases import (
     CaseAction,
     ReferenceReason,
 )
-from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED, first_new_time
 from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.rows import is_bot
 from zmqchat.store.models import (
     AlertStepTable,
     CaseEntryTable,
@@ -31,7 +30,6 @@ from zmqchat.store.notifications.notifications import MAX_AGE_MS
 from zmqchat.store.queue.escalation import escalates_at
 from zmqchat.store.queue.reader import QueueContext, QueueFilter, read_queue
 
-BOT_ANSWER_MS = 120_000  # a bot that takes a case suspends its alert for this long
 _ALERT_RESET_ACTIONS = [
     str(act)
     for act in (
@@ -68,6 +66,7 @@ class UnattendedCase(NamedTuple):
     # case, or after an import.
     since_ms: int
     steps: dict[EscalationStep, int]  # the time at which each step was triggered
+    bot_until_ms: int | None = None  # see `turn_rules`
     # Set by `read_queued`:
     is_live: bool = False  # the customer is in the chat now
     deadline_ms: int = 0
@@ -103,26 +102,35 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     waiting = _is_waiting(now_ms) & where
     latest = (message.conversation == table.id) & (message.seq == table.last_seq)
     columns = (table.customer, table.team, table.assignee, table.waiting_since, _last_message_ms())
-    rows = _join_waiting(database, waiting, message, latest, *columns, _resumed_ms())
+    rows = _join_waiting(
+        database, waiting, message, latest, *columns, _resumed_ms(), table.bot_until
+    )
     if not rows:
         return []
     last_actions, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
-    for row, customer, team, assignee, waiting_since, last_message_ms, resumed_ms in rows:
+    for (
+        row,
+        customer,
+        team,
+        assignee,
+        waiting_since,
+        last_message_ms,
+        resumed_ms,
+        bot_until,
+    ) in rows:
         since, taken_by, seen_seq = last_actions.get(row, (waiting_since, None, None))
         since = unless_ahead(since, now_ms, waiting_since)
         if taken_by is not None and taken_by == assignee:
             if seen_seq is not None and (next_ms := _next_message_ms(database, row, seen_seq)):
                 since = max(since + 1, unless_ahead(next_ms, now_ms, 0))
-            elif now_ms >= since + BOT_ANSWER_MS and _is_bot(database, taken_by):
-                since += BOT_ANSWER_MS
             else:
                 continue
         if (since := max(since, unless_ahead(resumed_ms or 0, now_ms, 0))) < now_ms - MAX_AGE_MS:
             continue
         times = (waiting_since, unless_ahead(last_message_ms or 0, now_ms, 0), since)
         triggered = steps.get((row, since), {})
-        cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered))
+        cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered, bot_until))
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
 
 
@@ -170,11 +178,6 @@ def _resumed_ms() -> Any:
     return Case(None, [(IS_IMPORTED, first_new_time())])
 
 
-def _is_bot(database: Database, name: str) -> bool:
-    account = accounts.find(database, name)
-    return account is not None and account.role is Role.BOT
-
-
 def _join_waiting(
     database: Database, waiting: Any, other: Any, on: Any, *columns: Any
 ) -> list[tuple[Any, ...]]:
@@ -197,6 +200,7 @@ def _read_last_actions(
     passive += SEPARATE_REPLY_REASONS
     manual = in_this_wait & entry.reason.is_null()
     manual &= entry.added_reason.is_null() | entry.added_reason.not_in(passive)
+    manual &= (entry.kind != str(CaseAction.TAKE)) | ~is_bot(entry.author)  # from an old node
     columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.assignee)
     seq = fn.NULLIF(entry.seq, table.last_seq)
     rows = _join_waiting(database, waiting, entry, manual, *columns, seq)

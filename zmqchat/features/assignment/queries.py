@@ -47,6 +47,7 @@ class WaitingCase(NamedTuple):
     is_taken: bool = False  # the assignee chose it, and has not answered yet
     # A colleague handed it over, its answer is scheduled, or it is back for a reminder.
     is_held: bool = False
+    bot_until: int | None = None  # see `turn_rules`
     past_assignees: Sequence[str] = ()  # earlier assignees during the current wait, in order
     is_live: bool = False  # the customer is in the chat now
     contact: str = ""  # the address, if this e-mail thread is unassigned or being handed over
@@ -107,7 +108,9 @@ def _select_cases(names: list[str]) -> Any:
         | case_history.is_back_for_reminder()
     )
     is_taken = case_history.is_assigned_by_hand(by_assignee=True)
-    query = table.select(table.waiting_since, *columns, table.typed_at, is_taken, is_held)
+    query = table.select(
+        table.waiting_since, *columns, table.typed_at, is_taken, is_held, table.bot_until
+    )
     return query.where(table.customer.in_(names))
 
 

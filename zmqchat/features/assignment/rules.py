@@ -9,6 +9,7 @@ A case's ``version`` is the time of its last change.
   capacity, an available assignee keeps the case; if the assignee has left, it returns to the queue.
 - People overrule the timer. A case stays where it is while an agent types in it, or while it is
   *held*; alerts escalate it instead. A case that its assignee took moves only if they leave.
+- A case stays as it is while a bot is working on it.
 - Agents who have already had the case during the current wait are chosen last. Repeated assignments
   use exponential backoff, so that they do not flood the case's history.
 """
@@ -23,6 +24,7 @@ from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.queries import Assignment, WaitingCase
 from zmqchat.protocol.cases import AssignmentReason
 from zmqchat.store.cases.case_rules import is_typing
+from zmqchat.store.cases.turn_rules import is_working
 
 
 class Staffing(NamedTuple):
@@ -138,7 +140,7 @@ def _eligible_agents(case: WaitingCase, agents: Iterable[str], staffing: Staffin
 def _reason_to_assign(
     case: WaitingCase, staffing: Staffing, response_timeout_ms: int, now_ms: int
 ) -> AssignmentReason | None:
-    if is_typing(case.typed_at, now_ms):
+    if is_typing(case.typed_at, now_ms) or is_working(case.bot_until, now_ms):
         return None
     if case.assignee is None:
         return AssignmentReason.AVAILABLE

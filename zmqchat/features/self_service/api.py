@@ -111,9 +111,10 @@ class ArticleOfferHandler(_CustomerArticlesHandler):
         customer, centre = await self._read(user)
         store, matcher = self.services.store, self.services.component(ArticleMatcher)
         matcher.check_rate(self.request, customer)
-        asked = (
-            await store.read(queries.read_questions, customer) if _makes_offers(centre) else None
-        )
+        asked = None
+        if _makes_offers(centre):
+            now_ms = self.services.clock.now_ms()
+            asked = await store.read(queries.read_unless_with_bot, customer, now_ms)
         if asked is None or not (found := await matcher.find(asked.texts, centre.articles)):
             self.respond(ArticleOffer())
             return

@@ -7,7 +7,7 @@ from peewee import fn
 from zmqchat.features.self_service.clauses import list_clauses
 from zmqchat.features.suggestions.question_text import MAX_READ_CHARS, essence
 from zmqchat.protocol.cases import ArticleReason, CaseAction, Entry
-from zmqchat.store.cases import case_history, case_rules, cases, topics
+from zmqchat.store.cases import case_history, case_rules, cases, topics, turn_rules
 from zmqchat.store.cases.case_entries import read_entries
 from zmqchat.store.cases.case_events import ArticleHelped, ArticlesOffered
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
@@ -18,6 +18,7 @@ from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 
 MAX_MESSAGES = 6  # a customer who has written more in one wait needs a person
 MAX_NOTES = 10  # about articles, per wait; edits could otherwise add any number
+_CLOCK_SLACK_MS = 500  # a chat asks when its own countdown of the bot's time has ended
 
 
 class OpenQuestions(NamedTuple):
@@ -27,6 +28,12 @@ class OpenQuestions(NamedTuple):
     last_seq: int
     texts: list[str]  # oldest first, without small talk
     is_complete: bool  # false if there is more, such as a file or a deleted question
+
+
+def read_unless_with_bot(database: Database, customer: str, now_ms: int) -> OpenQuestions | None:
+    row = topics.find_conversation(database, customer)
+    is_with_bot = row is not None and turn_rules.is_working(row.bot_until, now_ms + _CLOCK_SLACK_MS)
+    return None if is_with_bot else read_questions(database, customer)
 
 
 def read_questions(database: Database, customer: str) -> OpenQuestions | None:

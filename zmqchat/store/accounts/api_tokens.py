@@ -125,5 +125,7 @@ def revoke(transactions: Transactions, token: ApiToken, *, by: str | None = None
             bots.revoke_unscoped_token(database, now_ms, accounts.get(database, user))
     else:
         detail = _describe(token.name, token.scopes)
-        with accounts.audited(transactions, "token_revoked", user, detail, by=by):
+        with accounts.audited(transactions, "token_revoked", user, detail, by=by) as now_ms:
             scoped_tokens.delete(database, token.id)
+            if not token.personal:
+                accounts.change(database, now_ms, user)  # nodes read again what the bot can do

@@ -3,6 +3,7 @@
 from typing import Any
 
 from zmqchat.protocol.client_events import Role
+from zmqchat.store.accounts.bots import read_answering_end
 from zmqchat.store.accounts.teams import StaffMember, read_staff
 from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Clock, Database
@@ -26,14 +27,27 @@ class StaffCache:
     def read(self, database: Database, clock: Clock, *, is_stale: bool) -> dict[str, StaffMember]:
         if len(self._staff) < MIN_ACCOUNTS:
             self._reload.end()
-            self._staff = read_staff(database)
+            self._staff = self._read(database)
             return self._staff
         now_ms = clock(database.cursor())
         if is_stale or not self._reload.is_active(now_ms) or self._has_changed(database):
-            self._staff = read_staff(database)
+            self._staff = self._read(database)
             self._reload.start(now_ms, MAX_AGE_MS)
         self._polled_ms = now_ms
         return self._staff
+
+    def _read(self, database: Database) -> dict[str, StaffMember]:
+        """A bot's tokens are read only when its account has changed."""
+        staff = read_staff(database)
+        for name, member in staff.items():
+            if member.role is Role.BOT and member.active:
+                known = self._staff.get(name)
+                if known is not None and known.changed_at_ms == member.changed_at_ms:
+                    end_ms = known.answers_until_ms
+                else:
+                    end_ms = read_answering_end(database, name)
+                staff[name] = member._replace(answers_until_ms=end_ms)
+        return staff
 
     def _has_changed(self, database: Database) -> bool:
         since_ms = self._polled_ms - LOOK_BACK_MS

@@ -25,6 +25,7 @@ class StaffMember(NamedTuple):
     display_name: str = ""
     picture: str | None = None  # the picture's key
     is_public: bool = False
+    answers_until_ms: float = 0  # for a bot; `StaffCache` sets it
 
 
 @PreparedQuery

@@ -44,7 +44,9 @@ def _give_back(case: CaseState, event: events.GiveBack, now_ms: int) -> Change:
 
 
 def _give(case: CaseState, event: events.Give, now_ms: int) -> Change:
-    case = steps.assign(steps.reopened(case, now_ms), event.to, event.seen)
+    # A bot that has taken the case names itself, although it is not the assignee.
+    seen = case.assignee if event.by_bot and event.seen == event.by.account else event.seen
+    case = steps.assign(steps.reopened(case, now_ms), event.to, seen)
     if case.waits and case.waits[-1].by_bot:  # the customer now needs a person's answer
         case = waits.requeue(replace(case, thanked_at=None, closed_follow_up=False), now_ms)
     if event.to is None and case.waiting_since is None:

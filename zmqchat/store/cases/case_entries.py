@@ -11,6 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import (
     ArticleReason,
     AssignmentReason,
+    BotReason,
     Case,
     ClosingReason,
     Entry,
@@ -57,6 +58,7 @@ ADDED_REASONS = (
     RequeueReason.MAYBE_SENT,
     RequeueReason.NOT_CHANGED,
     ClosingReason.NO_ANSWER_NEEDED,
+    ClosingReason.SOLVED,
     ClosingReason.SPAM,
     ClosingReason.DUPLICATE,
     ClosingReason.CONTINUED,
@@ -64,6 +66,7 @@ ADDED_REASONS = (
     AssignmentReason.SAME_CONTACT,
     *ReferenceReason,
     *ArticleReason,
+    *BotReason,
     *HoldReason,
     *VisitorReason,
 )

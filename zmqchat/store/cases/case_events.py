@@ -26,12 +26,19 @@ class CustomerWrote(Event, frozen=True):
 
     is_thanks: bool  # it needs no answer; see `closing.find_thanks`
     auto_assign: bool  # automatic assignment is on
+    has_bot: bool = False  # a bot can answer
+    person_answered_at: int = 0  # when an agent last answered in this conversation
+    replies_to_person: bool = False
+
+
+class CustomerConfirmed(Event, frozen=True):
+    """The customer said that a bot's answer has solved it. This follows its `CustomerWrote`."""
+
+    bot: str
 
 
 class PersonRequested(Event, frozen=True):
     """The customer pressed "Talk to a person". This follows its `CustomerWrote`."""
-
-    is_with_bot: bool  # the assignee is a bot
 
 
 class DeskWrote(Event, frozen=True):
@@ -41,6 +48,7 @@ class DeskWrote(Event, frozen=True):
     assigns_case: bool
     is_scheduled: bool = False
     open_thread_at: int | None = None  # the time of the oldest mail that it leaves unanswered
+    by_person: bool = False
 
 
 class StartedDone(Event, frozen=True):
@@ -182,8 +190,14 @@ class Repeatable(Event, frozen=True, kw_only=True):
     seen_version: int | None = None
 
 
-class Action(Repeatable, frozen=True):
-    """An agent's decision, which always adds an entry to the history."""
+class _Authored(Repeatable, frozen=True, kw_only=True):
+    """Has the keyword fields of `Action`."""
+
+    by_bot: bool = False  # `cases.apply` sets this
+
+
+class Action(_Authored, frozen=True):
+    """An agent's or a bot's decision. It adds an entry to the history, except for a bot's take."""
 
     by: Author
 
@@ -203,6 +217,7 @@ class Give(Action, frozen=True):
     note: str = ""
     mentioned: Mentioned = {}
     by_program: bool = False  # a personal token wrote the note
+    to_bot: bool = False
 
 
 class GiveBack(Action, frozen=True):
@@ -226,7 +241,11 @@ class Reopen(Action, frozen=True):
 
 
 class MarkUnanswered(Action, frozen=True):
-    """Queue the customer, even if there was an answer."""
+    """Queue the customer, even if there was an answer. By a bot, this is a handover."""
+
+    note: str = ""
+    mentioned: Mentioned = {}
+    is_guarded: bool = False  # refuse a handover if the topic is already a person's, or done
 
 
 class MarkUrgent(Action, frozen=True):
@@ -278,8 +297,7 @@ class AddNote(Action, frozen=True):
     client_id: str | None = None
     mentioned: Mentioned = {}
     askers: tuple[str, ...] = ()  # colleagues who mentioned the author, and have had no reply
-    by_bot: bool = False  # a bot's note notifies only those it mentions
-    by_program: bool = False  # so does a personal token's, which is no reply to ``askers``
+    by_program: bool = False  # like a bot's, it notifies only those it mentions
 
 
 # Matters that move to another conversation; see `references`.

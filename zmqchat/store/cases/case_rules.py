@@ -7,7 +7,8 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     event                        status  the customer waits              assignee
     the customer writes          open    yes                             (1)
       only thanks (2)            -       -                               -
-      asks for a person          open    yes                             none, if a bot
+      asks for a person          open    yes                             -
+      confirms a bot's answer    done    -                               -
     the customer edits           open    yes, unless it is only thanks   (1)
     the visitor signs in         -       -                               -
     late fields choose a team    -       -                               none
@@ -18,7 +19,10 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     a bot writes                 -       no                              -
       a notice                   -       -                               -
       a first one, `startDone`   done    -                               -
-      a person is wanted (6)     -       -                               -
+      in a person's topic (6)    -       -                               -
+      quotes an older question   -       -                               -
+    a bot takes or gives back    -       -                               -
+    a bot hands over             open    again                           -
     an answer is withdrawn       (3)     again, if no later one stands   -
     an answer is not delivered   (3)     yes, if no later one stands     -
       is sent after all          -       no, if nothing else happened    -
@@ -63,7 +67,7 @@ After "urgent" and "give", an answer stays in the statistics; see `wait_rules.re
 3. Open, if the customer waits.
 4. An unanswered question is snoozed for `UNANSWERED_SNOOZE_MS` if the agent sets no time.
 5. A question, an undelivered edit, or a person's decision to queue the customer.
-6. See `wants_person`. The message is *interim*, and the bot cannot take, snooze or close the case.
+6. The message is *interim*. `turn_rules` says when a topic is a person's; no bot is its assignee.
 7. Only noted if the customer waits for anything else. A topic that has an answer stays open.
 8. From the earlier of both times.
 9. Done, unless it is unanswered, urgent or snoozed with a time, or an agent is typing.
@@ -81,8 +85,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqchat.errors import ErrorCode, Refused
-from zmqchat.store.cases import action_rules, message_rules, reference_rules, timer_rules
+from zmqchat.store.cases import (
+    action_rules,
+    message_rules,
+    reference_rules,
+    timer_rules,
+    turn_rules,
+)
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases import wait_rules as waits
 from zmqchat.store.cases.case_state import (
@@ -105,21 +114,27 @@ __all__ = [
     "TYPING_HOLD_MS",
     "TYPING_RECORD_MS",
     "UNANSWERED_SNOOZE_MS",
-    "check_bot_action",
     "decide",
     "is_typing",
     "needs_answer",
     "wants_person",
 ]
 
-_RULES: Final = message_rules.RULES | action_rules.RULES | reference_rules.RULES | timer_rules.RULES
+_RULES: Final = (
+    message_rules.RULES
+    | action_rules.RULES
+    | reference_rules.RULES
+    | timer_rules.RULES
+    | turn_rules.RULES
+)
 
 
 def decide(case: CaseState, event: events.Event, now_ms: int) -> Change:
     """Return the case after an event, with the entry and the notifications that it causes."""
     change = _apply_rule(case, event, now_ms)
-    limited = case if change.case is case else waits.limit_to_now(case, change.case, now_ms)
-    return change if limited is change.case else replace(change, case=limited)
+    after = case if change.case is case else waits.limit_to_now(case, change.case, now_ms)
+    after = turn_rules.follow(case, after, event, now_ms)
+    return change if after is change.case else replace(change, case=after)
 
 
 def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
@@ -128,7 +143,10 @@ def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
         returned_at = snooze.woken_at or case.waiting_since or now_ms
         asked_at = waits.unless_ahead(snooze.asked_at, now_ms, returned_at)
         case = replace(case, snooze=replace(snooze, asked_at=asked_at))
-    change = _RULES[type(event)](waits.settle(case), event, now_ms)
+    settled, change = waits.settle(case), None
+    if isinstance(event, events.Action) and event.by_bot:
+        change = turn_rules.decide_for_bot(settled, event, now_ms)
+    change = change or _RULES[type(event)](settled, event, now_ms)
     if case.snooze is not None:
         handled_at = now_ms if isinstance(event, events.Close | events.Reopen) else None
         change = replace(change, case=waits.mark_snooze_end(case, change.case, handled_at))
@@ -145,13 +163,3 @@ def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
 def needs_answer(case: CaseState) -> bool:
     """Whether the customer waits or is snoozed for more than a reminder or their own thanks."""
     return waits.open_since(case) is not None and not case.waits_with_thanks
-
-
-def check_bot_action(case: CaseState, action: events.Action) -> None:
-    """Refuse an action with which a bot would keep a customer from the person they asked for."""
-    has_snooze = waits.settle(case).snooze is not None
-    if not wants_person(case.person_asked_at, case.waiting_since, has_snooze=has_snooze):
-        return
-    is_to_itself = isinstance(action, events.Give) and action.to == action.by.account
-    if is_to_itself or isinstance(action, (events.Take, events.Snooze, events.Close)):
-        raise Refused(ErrorCode.FORBIDDEN, "the customer is waiting for a person")

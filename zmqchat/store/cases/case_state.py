@@ -89,7 +89,7 @@ class SnoozeState(msgspec.Struct, frozen=True, gc=False):
 class CaseState(msgspec.Struct, frozen=True, gc=False):
     """Everything that the rules know about a conversation.
 
-    The rules for new messages use only the first six fields, which the writer has at hand.
+    The rules for new messages use only the fields up to ``bot_until``, which the writer has.
     """
 
     is_done: bool
@@ -98,6 +98,10 @@ class CaseState(msgspec.Struct, frozen=True, gc=False):
     last_seq: int
     person_asked_at: int = 0  # see `case_rules.wants_person`
     is_with_outsider: bool = False  # the assignee is not in the case's restricted team
+    is_with_bot: bool = False  # the assignee is a bot
+    is_for_person: bool = False  # these three: see `turn_rules`
+    bot: str | None = None
+    bot_until: int | None = None
     version: int = 0
     team: str | None = None
     is_urgent: bool = False

@@ -44,7 +44,6 @@ def close(
         repeats.check_is_new(database, duplicate, action)
         if row.is_done:
             raise NotApplicable("case_done", "the conversation is already done")
-        cases.check_bot_action(database, row, action)
         case = cases.read_state(transactions, row)
         since = wait_rules.open_since(case) if case_rules.needs_answer(case) else None
         if since and has_restricted_teams and row.team not in (None, other.team):

@@ -50,16 +50,15 @@ def _next_assignee(case: CaseState, *, auto_assign: bool) -> str | None:
     return None if case.is_done and (auto_assign or case.is_with_outsider) else case.assignee
 
 
-def _person_requested(case: CaseState, event: events.PersonRequested, now_ms: int) -> Change:
+def _person_requested(case: CaseState, _event: events.PersonRequested, now_ms: int) -> Change:
     asked_at = max(now_ms, case.waiting_since or 0)  # the clock may have been set back
-    assignee = None if event.is_with_bot else case.assignee
-    return Change(replace(case, person_asked_at=asked_at, assignee=assignee))
+    return Change(replace(case, person_asked_at=asked_at))
 
 
 def _desk_wrote(case: CaseState, event: events.DeskWrote, now_ms: int) -> Change:
     if event.is_scheduled:
         return Change(case)  # it may be outdated; `_scheduled_answer_sent` decides
-    if case.assignee is None and event.assigns_case:
+    if event.assigns_case and (case.assignee is None or case.is_with_bot):
         case = replace(case, assignee=event.author)
     if (open_at := event.open_thread_at) is None:
         return Change(waits.end(case, now_ms, _ANSWERED, event.author))

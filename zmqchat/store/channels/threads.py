@@ -71,6 +71,15 @@ def _find_quoted(database: Database, customer: str, seq: int) -> ReplyRoute | No
     return routes.find_newest(database, customer, quoted)
 
 
+def has_later_mail(database: Database, customer: str, seq: int) -> bool:
+    """Whether the customer has written again in the thread of a message; if unknown, she has."""
+    quoted = _find_quoted(database, customer, seq)
+    return quoted is None or any(
+        route.first_seq == quoted.first_seq and min(route.question_seqs, default=0) > seq
+        for route in routes.list_recent(database, customer, routes.RECENT)
+    )
+
+
 def list_recent(database: Database, customer: str) -> list[ChannelThread]:
     """Return the threads of the recent routes, the current one first."""
     parts, questions = dict[int, dict[tuple[int, ...], ThreadPart]](), dict[int, int]()

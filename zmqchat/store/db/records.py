@@ -60,6 +60,9 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     is_first_question: bool = False  # the teams' words apply, even after a messenger's greeting
     start_done: bool = False  # for a notice or thanks: a conversation that it creates is done
     returning: Returning | None = None  # set if the author was erased, and may write again
+    by_bot: bool = False
+    seen_seq: int | None = None  # the newest message that a bot has seen
+    replies_to_person: bool = False  # a customer's e-mail that replies to an agent's answer
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):
@@ -68,6 +71,7 @@ class Stored(msgspec.Struct, frozen=True, gc=False):
     message: Message
     duplicate: bool
     case: Case | None = None  # the conversation's case, if this message changed it
+    is_confirmation: bool = False  # of a bot's answer; see `bot_work.close_confirmed`
 
 
 Outcome = Stored | Refused

@@ -35,6 +35,9 @@ def make_case(
     reminder: str | None,
     woken_at: int | None,
     promised_until: int | None,
+    is_for_person: int,
+    bot: str | None,
+    bot_until: int | None,
     is_blocked: int | None = None,
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
@@ -44,6 +47,8 @@ def make_case(
     is_snoozed = reminder is not None and waiting_since is None
     if is_done or is_snoozed:
         promised_until = None
+    if waiting_since is None:  # an old node may have ended the wait
+        bot = bot_until = None
     return Case(
         Status.DONE if is_done else Status.OPEN,
         None if waiting_since is None else client_events.iso_time(waiting_since),
@@ -58,6 +63,9 @@ def make_case(
         reminder,
         blocked=True if is_blocked else msgspec.UNSET,
         promised_until=client_events.iso_time(promised_until) if promised_until else msgspec.UNSET,
+        for_person=True if is_for_person and not is_done else msgspec.UNSET,
+        bot_until=client_events.iso_time(bot_until) if bot_until else msgspec.UNSET,
+        bot=bot or msgspec.UNSET,
     )
 
 
@@ -85,6 +93,7 @@ class MessageRow(NamedTuple):
     wants_person: int
     is_interim: int
     is_generated: int
+    is_by_bot: int  # from the author's account
 
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
@@ -111,6 +120,7 @@ class MessageRow(NamedTuple):
             wants_person=bool(self.wants_person),
             interim=bool(self.is_interim),
             generated=bool(self.is_generated),
+            automatic=bool(self.is_by_bot),
         )
 
 
@@ -132,7 +142,18 @@ class FileRow(NamedTuple):
 
 
 def _qualified_column(name: str) -> str:
-    return "c.customer" if name == "conversation" else f"m.{name}"
+    return {"conversation": "c.customer", "is_by_bot": _IS_BY_BOT_SQL}.get(name, f"m.{name}")
+
+
+def is_bot(name: Any) -> Any:
+    """Match the name of a bot's account. With EXISTS, MariaDB could scan all accounts."""
+    user = UserTable.alias("bot_user")
+    found = user.select(user.is_bot | (user.role == Role.BOT.value)).where(user.name == name)
+    return fn.COALESCE(found, 0) > 0
+
+
+IS_BY_BOT = MessageTable.agent.is_null(False) & is_bot(MessageTable.author)
+_IS_BY_BOT_SQL = "COALESCE((SELECT is_bot OR role = 'bot' FROM user WHERE name = m.author), 0)"
 
 
 # A customer may have become an agent, who is then disabled and not blocked.
@@ -148,9 +169,9 @@ IS_BLOCKED_SQL = (
 )
 
 # Select lists: *_ROW for peewee, *_COLUMNS for plain SQL (m is the message, c its conversation).
+_JOINED = {"conversation": ConversationTable.customer, "is_by_bot": IS_BY_BOT}
 MESSAGE_ROW = tuple(
-    ConversationTable.customer if name == "conversation" else getattr(MessageTable, name)
-    for name in MessageRow._fields
+    _JOINED[name] if name in _JOINED else getattr(MessageTable, name) for name in MessageRow._fields
 )
 CASE_ROW = (
     ConversationTable.is_done,
@@ -166,6 +187,9 @@ CASE_ROW = (
     ConversationTable.reminder,
     ConversationTable.woken_at,
     ConversationTable.promised_until,
+    ConversationTable.is_for_person,
+    ConversationTable.bot,
+    ConversationTable.bot_until,
     IS_BLOCKED,
 )
 MESSAGE_COLUMNS = ", ".join(map(_qualified_column, MessageRow._fields))

@@ -20,6 +20,7 @@ from peewee import Case, fn
 
 from zmqchat.store.accounts import sso_sessions
 from zmqchat.store.cases import case_entries, wait_marks
+from zmqchat.store.cases.turn_rules import TAKE_MS
 from zmqchat.store.database import Store
 from zmqchat.store.db import believed_date, key_values
 from zmqchat.store.db.bulk import BATCH_ROWS, paced
@@ -154,8 +155,13 @@ CORE: Sequence[StoredTime] = (
     LinkedTimes("waits", _repair_waits, needs_trust=True),
     *(
         TimeColumn(column, recent_by=ConversationTable.updated_at, needs_trust=True)
-        for column in (ConversationTable.typed_at, ConversationTable.person_asked_at)
+        for column in (
+            ConversationTable.typed_at,
+            ConversationTable.person_asked_at,
+            ConversationTable.person_answered_at,
+        )
     ),
+    TimeColumn(ConversationTable.bot_until, TAKE_MS, recent_by=ConversationTable.updated_at),
     TimeColumn(WaitMarkTable.at, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
     TimeColumn(WaitMarkTable.start, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
     TimeColumn(DeliveryStateTable.at),

@@ -43,6 +43,7 @@ def build_message(
         draft.wants_person,
         is_interim,
         draft.generated,
+        draft.by_bot,
     )
 
 
@@ -81,10 +82,11 @@ def is_outdated(draft: Draft, batch: Sequence[Draft], heads: Mapping[str, HeadRo
 
 
 def reply_problem(draft: Draft, last_seq: int) -> str | None:
-    """Return an error message if a draft quotes a message that was never sent."""
-    if draft.reply_to is None or draft.reply_to <= last_seq:
-        return None
-    return f"replyTo: there is no message {draft.reply_to} in this conversation"
+    """Return an error message if a draft names a message that was never sent."""
+    for field, seq in (("replyTo", draft.reply_to), ("seq", draft.seen_seq)):
+        if seq is not None and seq > last_seq:
+            return f"{field}: there is no message {seq} in this conversation"
+    return None
 
 
 def has_same_content(message: Message, draft: Draft) -> bool:

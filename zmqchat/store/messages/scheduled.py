@@ -26,7 +26,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
-from zmqchat.store.db.rows import MessageRow
+from zmqchat.store.db.rows import MessageRow, is_bot
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import cancellations, conversations, files
 from zmqchat.store.messages.drafts import has_same_content, reply_problem
@@ -342,7 +342,7 @@ def read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
 def _select_rows(where: Any) -> Any:
     table = ScheduledMessageTable
     query = table.select(table.id, _is_held, table.written_at, table.letter, *_DRAFT_COLUMNS)
-    return query.select_extend(_start_done).where(where)
+    return query.select_extend(_start_done, is_bot(_author)).where(where)
 
 
 def start_delivery(
@@ -377,6 +377,7 @@ def _draft_from_row(
     button_count: int,
     is_generated: int,
     start_done: int,
+    by_bot: int,
 ) -> Draft:
     by_desk = agent is not None
     is_notice = after_seq == ANSWERS_NOTHING
@@ -396,6 +397,7 @@ def _draft_from_row(
         formatted=bool(is_formatted),
         button_count=button_count,
         generated=bool(is_generated),
+        by_bot=bool(by_bot),
     )
 
 

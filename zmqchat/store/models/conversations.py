@@ -39,6 +39,11 @@ class ConversationTable(Table):
     was_promised_until = peewee.BigIntegerField(null=True)
     typed_at = peewee.BigIntegerField(null=True)  # when an agent was last seen typing
     person_asked_at = peewee.BigIntegerField(default=0)  # see `case_rules.wants_person`
+    # Whose turn it is; see `turn_rules`. The first outlasts Done, for a topic that is reopened.
+    is_for_person = peewee.BooleanField(default=False)
+    person_answered_at = peewee.BigIntegerField(default=0)
+    bot = peewee.CharField(64, null=True)
+    bot_until = peewee.BigIntegerField(null=True)
     imported_seq = peewee.BigIntegerField(default=0)  # equals ``last_seq`` until a person writes
 
     class Meta:

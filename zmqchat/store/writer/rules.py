@@ -21,6 +21,7 @@ class StoreRules:
     deadlines: DeadlineRules = field(default_factory=lambda: DeadlineRules(Config(nodes=[])))
     router: Router | None = None  # None without teams and automatic assignment
     viewers: Mapping[str, Viewer] = field(default_factory=dict)  # of the staff, by account
+    bots_answer_until_ms: float = 0  # when the last token of a bot that can answer expires
     keep_done_on_thanks: bool = False
     site_names: Collection[str] | None = None  # None in open mode, where any name can connect
     per_sender_channels: Collection[str] = ()  # of the mailboxes without threads

@@ -8,11 +8,12 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number, Position
+from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number, Position, Role
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import bot_work
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.clock import is_cursor_in_future
@@ -152,7 +153,8 @@ class ConversationsHandler(ApiHandler):
         `team` and `channel` (`chat`, `email`, `telegram` and so on) work like these filters.
 
         `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
-        or have only just left, and names them in `excludedAssignees`.
+        or have only just left, and names them in `excludedAssignees`. For a person, it also leaves
+        out those that a bot is working on.
 
         `order=wake` implies `snoozed`, and starts with the next to wake up.
 
@@ -167,6 +169,8 @@ class ConversationsHandler(ApiHandler):
         excluded = self._list_excluded_assignees()
         if excluded:
             query.conditions.append(list_filters.exclude_assignees(excluded))
+        if self.get_query_argument("reserved", "") and self.caller.role is not Role.BOT:
+            query.conditions.append(~bot_work.is_reserved(self.services.clock.now_ms()))
         store = self.services.store
         # Both versions are taken first, so that neither is newer than the rows.
         version = self.services.chat.presence.version_for(self.caller)

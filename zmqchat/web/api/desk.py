@@ -8,7 +8,8 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, NotApplicable, Refused
 from zmqchat.protocol.cases import Case, CaseAction, Entry
-from zmqchat.protocol.client_events import Number, Role
+from zmqchat.protocol.client_events import Number, Role, Send
+from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
 from zmqchat.protocol.scopes import Scope
@@ -53,18 +54,22 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
     seen: str | None = None  # the assignee that the agent last saw, to detect conflicts
     seq: Number | None = None  # the newest message that the agent's page shows
     team: str | None = None  # the new team's id; "" removes the case from its team
-    msg: str = ""  # a note for the new assignee, or the reminder of a snooze
+    msg: str = ""  # a note for the new assignee or the team, or the reminder of a snooze
+    notice: str = ""  # for a bot's `wait`: a message to the customer
     until: ZonedTime | None = None
     seen_time: ZonedTime | None = None  # the time of the newest message or edit that the page shows
     thanks: bool = False  # for `done`: the message that reopened the case was only a thank-you
     no_answer_needed: bool = False  # for `done`
     spam: bool = False  # for `block` and `unblock`
 
-    def check_options(self) -> None:
+    def check_options(self, *, by_bot: bool) -> None:
         act = self.act
+        is_handover = by_bot and act is CaseAction.WAIT
         is_give, is_snooze = act is CaseAction.ASSIGN, act is CaseAction.SNOOZE
         require_for(is_give, "with `give`", to=self.to, team=self.team)
-        require_for(is_give or is_snooze, "with `give` or `snooze`", msg=bool(self.msg))
+        has_note = is_give or is_snooze or is_handover
+        require_for(has_note, "with `give`, `snooze` or a bot's `wait`", msg=bool(self.msg))
+        require_for(is_handover, "with a bot's `wait`", notice=bool(self.notice))
         require_for(is_snooze, "with `snooze`", until=self.until)
         is_done = act is CaseAction.DONE
         require_for(
@@ -73,7 +78,7 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
         is_blocking = act in (CaseAction.BLOCK, CaseAction.UNBLOCK)
         require_for(is_blocking, "with `block` or `unblock`", spam=self.spam)
 
-    def check_guards(self) -> None:
+    def check_guards(self, *, by_bot: bool) -> None:
         """Only for programs: the desk sends everything that it shows with each action."""
         act = self.act
         assigns = act in (CaseAction.TAKE, CaseAction.ASSIGN, CaseAction.UNASSIGN)
@@ -81,7 +86,8 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
         is_spam = self.spam and act is CaseAction.BLOCK
         ends_wait = is_spam or act in (CaseAction.DONE, CaseAction.SNOOZE)
         condition = "with `done`, `snooze`, or `block` and `spam`"
-        require_for(ends_wait, condition, seq=self.seq, seenTime=self.seen_time)
+        require_for(ends_wait, condition, seenTime=self.seen_time)
+        require_for(ends_wait or (by_bot and act is CaseAction.WAIT), condition, seq=self.seq)
 
     def to_event(self, by: Author, mentioned: events.Mentioned) -> events.Action:
         """Return the action, with the fields that apply to it."""
@@ -94,7 +100,7 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
             CaseAction.UNASSIGN: events.GiveBack(by, self.seen),
             CaseAction.DONE: events.Close(by, seq, self.thanks, seen_ms, self.no_answer_needed),
             CaseAction.REOPEN: events.Reopen(by),
-            CaseAction.WAIT: events.MarkUnanswered(by),
+            CaseAction.WAIT: events.MarkUnanswered(by, msg, mentioned, self.seq is not None),
             CaseAction.BLOCK: block,
             CaseAction.UNBLOCK: events.UndoSpam(by) if self.spam else events.Unblock(by),
             CaseAction.URGENT: events.MarkUrgent(by),
@@ -156,6 +162,11 @@ class CaseActsHandler(ApiHandler):
         `give` also accepts a `team`, or `""` for none. Without `to`, the case becomes unassigned.
         Its `msg` is a note for colleagues.
 
+        A bot's `take` says that it is working on an answer, and its `wait` is a handover; see
+        [Bots](protocol.md#bots). That accepts `msg`, a note for the team, and `notice`, a message
+        to the customer, which needs the scope `send`. With `seq`, it fails with `forbidden` if the
+        topic is already a person's, or done.
+
         `snooze` takes the case out of the queue until the customer writes, or until the time in
         `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         Without `until`, an unanswered customer is snoozed for 24 hours.
@@ -171,9 +182,11 @@ class CaseActsHandler(ApiHandler):
         """
         conversation = await self._check_access(user)
         body = self.parse_body(CaseActionRequest)
-        body.check_options()
+        by_bot = self.caller.role is Role.BOT
+        body.check_options(by_bot=by_bot)
         if self.has_api_token:
-            body.check_guards()
+            body.check_guards(by_bot=by_bot)
+        notice = self._make_notice(conversation, body.notice) if body.notice else None
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         if body.act is CaseAction.SNOOZE:
@@ -181,7 +194,7 @@ class CaseActsHandler(ApiHandler):
         else:
             limit = self.services.limiter.limits.message_bytes
             _check_length(len(body.msg.encode()), limit, "bytes")
-        bell, note = self.services.chat.bell, body.msg if body.act is CaseAction.ASSIGN else ""
+        bell, note = self.services.chat.bell, "" if body.act is CaseAction.SNOOZE else body.msg
         mentions = await bell.find_mentions(self.caller.user, note)
         by = Author(self.caller.user, self.caller.display_name)
         action = body.make_repeatable(body.to_event(by, mentions.recipients))
@@ -190,10 +203,29 @@ class CaseActsHandler(ApiHandler):
         except repeats.AlreadyApplied as repeat:
             case = repeat.case
             entry = repeat.entry
+        if notice is not None:  # after the handover, so that it promises nothing false
+            await self._send_notice(
+                msgspec.structs.replace(notice, client_id=f"handover-{entry.id}")
+            )
         if body.act is CaseAction.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes poll for the block
         case = await self.services.chat.queue.with_deadline(conversation, case)
         self.respond(CaseResult(case, entry, bell.build_mention_report(mentions, case)))
+
+    def _make_notice(self, conversation: str, text: str) -> Send:
+        if not self.caller.has_scope(Scope.SEND):
+            raise Refused(ErrorCode.FORBIDDEN, "notice: the token lacks the scope `send`")
+        self.services.limiter.events.check(self.caller.user, len(text), agent=True)
+        send = Send(text, self.caller.user, conversation, interim=True)
+        return validate_send(send, self.services.limiter.limits.message_bytes)
+
+    async def _send_notice(self, notice: Send) -> None:
+        """A channel that takes no message from a bot must not make the handover look failed."""
+        try:
+            await self.services.chat.scheduled.send(notice, self.caller)
+        except Refused as refused:
+            if refused.code is not ErrorCode.FORBIDDEN:
+                raise
 
     async def _check_access(self, user: str) -> str:
         """A handover can end the caller's access, but its repeat must still learn the result."""

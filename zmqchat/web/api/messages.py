@@ -11,7 +11,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.client_events import Number, Role, Send, Seq
+from zmqchat.protocol.client_events import Number, Send, Seq
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.scopes import Scope
@@ -51,6 +51,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     generated: bool = False  # only for agents and bots
     interim: bool | None = None  # only for bots: a notice, which answers nothing
     start_done: bool | None = None  # only with `interim`: a conversation that it creates is done
+    seq: Seq | None = None  # only for bots: the newest message that it has seen
     wants_person: bool = False  # only for customers
     hold_if_answered: bool = False  # hold a scheduled answer if a colleague answers first
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
@@ -64,7 +65,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
             if identity.is_agent:
                 raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
             receiver = identity.desk
-        cannot_read = identity.role is Role.BOT and not identity.has_scope(Scope.READ)
+        cannot_read = identity.cannot_answer
         is_notice = cannot_read if self.interim is None else self.interim
         starts_done = (cannot_read and is_notice) if self.start_done is None else self.start_done
         return Send(
@@ -82,6 +83,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
             self.generated,
             is_notice,
             starts_done,
+            self.seq,
         )
 
 
@@ -149,7 +151,11 @@ class MessagesHandler(SenderHandler):
     async def _send(self, body: NewMessage, identity: Identity) -> Receipt:
         check_read_scope(
             identity,
-            {"replyTo": body.reply_to is not None, "replyRoute": body.reply_route is not None},
+            {
+                "replyTo": body.reply_to is not None,
+                "replyRoute": body.reply_route is not None,
+                "seq": body.seq is not None,
+            },
         )
         event = body.to_event(identity)
         return await self.services.chat.scheduled.send(
@@ -172,6 +178,8 @@ class MessagesHandler(SenderHandler):
             raise Refused(ErrorCode.BAD_EVENT, "expected one of `deliverAt`, `delayMs`, `holdMs`")
         if body.route is not None:
             raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have a `route`")
+        if body.seq is not None:
+            raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have `seq`")
         if body.wants_person:
             raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have `wantsPerson`")
         now_ms = self.services.clock.now_ms()

@@ -38,6 +38,7 @@ from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.messages.authors import has_person_answered
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.incoming_mail import KEPT_MS, IncomingMailTable
@@ -112,6 +113,8 @@ def commit(
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
         fields = sender_fields.read(database, config, arrival, placement, customer)
         drafts = _make_drafts(config, arrival, placement, content, customer, fields=fields)
+        if _replies_to_person(database, placement, customer):
+            drafts[0] = replace(drafts[0], replies_to_person=True)
         if _thanks_for_closed_chat(database, config, placement, drafts[0]):
             drafts[0] = replace(drafts[0], start_done=True)
         if placement.answer:
@@ -176,6 +179,13 @@ def _make_drafts(
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
     return drafts
+
+
+def _replies_to_person(database: Database, placement: Placement, customer: str) -> bool:
+    """An imported answer, or one from another mail program, is known only by its thread."""
+    if sent := placement.sent:
+        return has_person_answered(database, sent.customer, sent.attempts)
+    return placement.joins and has_person_answered(database, customer)
 
 
 def _thanks_for_closed_chat(

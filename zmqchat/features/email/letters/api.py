@@ -68,7 +68,9 @@ def _check_applicable(body: NewLetter) -> None:
         replyTo=body.reply_to,
         replyRoute=body.reply_route,
         quote=body.quote,
+        seq=body.seq,
     )
+    require_for(not body.deliver_at, "without `deliverAt`", seq=body.seq)
     require_for(
         body.is_forward,
         "in a forward",
@@ -88,6 +90,7 @@ def _limit_to_own_words(identity: Identity, body: NewLetter) -> None:
         "forward": body.is_forward,
         "replyTo": body.reply_to is not None,
         "replyRoute": body.reply_route is not None,
+        "seq": body.seq is not None,
     }
     check_read_scope(identity, used_fields)
     if not identity.has_scope(Scope.READ):

@@ -44,7 +44,7 @@ def release(transactions: Transactions, store: Store, claimed: DueMessage) -> Re
                 raise Refused(
                     ErrorCode.DISABLED, "the recipient is blocked", reason="address_blocked"
                 )
-            draft = replace(draft, assigns_case=not letter.later)
+            draft = replace(draft, assigns_case=not (letter.later or draft.by_bot))
             return _store(transactions, now_ms, store, draft, letter)
         if claimed.draft.after_seq is None:  # its author has chosen to send it now
             draft = replace(draft, after_seq=None, reply_route=letter.reply_route)

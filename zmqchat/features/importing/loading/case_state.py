@@ -23,6 +23,8 @@ def append(case: CaseRow, last_seq: int) -> CaseRow:
 
 def merge(here: CaseRow, source: CaseRow, *, follows: bool, has_new: bool) -> CaseRow:
     """Combine the two states, without undoing what was done here."""
+    if source.is_for_person and (follows or has_new):
+        here = here._replace(is_for_person=True)
     if follows:
         return here._replace(
             is_done=source.is_done,

@@ -186,6 +186,7 @@ class Plan:
             waiting_since=None if record.done else since,
             assignee=assignee.name if assignee else None,
             team=team_id(record.team) or None,
+            is_for_person=self._threads.current.agent is not None,
         )
 
     def _with_read_marks(self, case: CaseRow) -> CaseRow:

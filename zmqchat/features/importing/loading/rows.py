@@ -34,6 +34,7 @@ class CaseRow(NamedTuple):
     team: str | None = None
     labels: str | None = None
     is_topic_ended: bool = False
+    is_for_person: bool = False
 
 
 class MessageRow(msgspec.Struct, gc=False):
