@@ -77,7 +77,10 @@ def read(frame: bytes) -> Event | None:
 
 
 # Nodes never send LOOKING, and this client requests neither LISTS, ONLINE nor batches.
-@pytest.mark.parametrize("key", sorted(set(Key) - {Key.LOOKING, Key.LISTS, Key.ONLINE, Key.PAUSE}))
+# TURN only serves the chat's page.
+@pytest.mark.parametrize(
+    "key", sorted(set(Key) - {Key.LOOKING, Key.LISTS, Key.ONLINE, Key.PAUSE, Key.TURN})
+)
 def test_every_event_is_decoded(key: Key) -> None:
     """A new event needs an example here."""
     assert read(FRAMES[key]) is not None
@@ -132,7 +135,8 @@ def find_unset(annotation):
 
 
 def test_all_exported_types_are_plain_data():
-    assert list(find_unset(Head)) == ["Case.blocked", "Case.promised_until"]
+    omitted = ("blocked", "promised_until", "for_person", "bot_until", "bot")
+    assert list(find_unset(Head)) == [f"Case.{name}" for name in omitted]
     exported = [one for one in vars(client).values() if isinstance(one, type)]
     assert [field for one in exported for field in find_unset(one)] == []
 

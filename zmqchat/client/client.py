@@ -12,8 +12,8 @@ import secrets
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from ssl import SSLContext
-from typing import Self, TypedDict, Unpack, cast, overload
-from urllib.parse import quote
+from typing import Any, Self, TypedDict, Unpack, cast, overload
+from urllib.parse import quote, urlencode
 
 import msgspec
 from msgspec.json import Decoder
@@ -23,7 +23,7 @@ from zmqchat.client.events import Case, Event, Receipt, ScheduledMessage, Welcom
 from zmqchat.client.logins import Login
 from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
-from zmqchat.client.rest import RestResponse
+from zmqchat.client.rest import PAGE_SIZE, RestResponse
 from zmqchat.client.scheduling import DeliveryTime, ScheduleFields, schedule_fields, to_ms
 from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
@@ -39,6 +39,7 @@ SCHEDULED_PATH = "/api/messages/scheduled"
 
 _SCHEDULED_DECODER = Decoder(RestResponse[list[ScheduledMessage]])
 _MESSAGE_DECODER = Decoder(RestResponse[Message])
+_ANY_DECODER = Decoder(RestResponse[Any])
 
 
 class MailThread(msgspec.Struct, frozen=True):
@@ -77,6 +78,7 @@ class Options(TypedDict, total=False):
     generated: bool
     interim: bool
     start_done: bool
+    seq: int | None
 
 
 class Client:
@@ -215,6 +217,7 @@ class Client:
         generated: bool = False,
         interim: bool = False,
         start_done: bool = False,
+        seq: int | None = None,
         **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
@@ -225,6 +228,8 @@ class Client:
         With ``wants_person``, no bot can end the customer's wait. ``generated`` marks an agent's or
         bot's text as machine-generated. With ``interim``, a bot's message is a notice, which ends
         no wait; with ``start_done`` too, a conversation that it creates starts as done.
+        ``seq`` is the newest message that a bot has seen: its answer is then refused with
+        ``unread`` if the customer has written since, and with ``forbidden`` in a person's topic.
         Raise `Refused` with the node's error code, or `Unanswered`.
         """
         return await self._enqueue(
@@ -239,6 +244,7 @@ class Client:
             generated=generated,
             interim=interim,
             start_done=start_done,
+            seq=seq,
         )
 
     def send_soon(
@@ -255,6 +261,7 @@ class Client:
         generated: bool = False,
         interim: bool = False,
         start_done: bool = False,
+        seq: int | None = None,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
@@ -275,6 +282,7 @@ class Client:
             generated=generated,
             interim=interim,
             start_done=start_done,
+            seq=seq,
         )
         outcome.add_done_callback(report_outcome)
 
@@ -317,6 +325,28 @@ class Client:
         bounds = {} if before is None else {"before": before}
         return (await self._reconnector.rest.history(conversation, **bounds)).data
 
+    async def topic(self, conversation: str) -> list[Message]:
+        """Return the part of `history` that belongs to the conversation's newest topic."""
+        topics = await self.request(f"{_conversation_path(conversation)}/topics")
+        first_seq = topics[-1]["firstSeq"] if topics else 0
+        return [one for one in await self.history(conversation) if one.seq >= first_seq]
+
+    async def waiting(self) -> list[str]:
+        """Return the conversations whose customer waits for an answer, longest wait first."""
+        rows: list[dict[str, Any]] = []
+        has_more = True
+        while has_more:
+            page = await self._reconnector.rest.request(
+                "/api/conversations",
+                _ANY_DECODER,
+                list="waiting",
+                limit=PAGE_SIZE,
+                before=rows[-1]["cursor"] if rows else "",
+            )
+            rows += page.data
+            has_more = page.has_more
+        return list(dict.fromkeys(row["conversation"] for row in rows))
+
     async def case(self, conversation: str) -> tuple[Case, list[Entry]]:
         """Return a conversation's case and its entries (agents' actions and notes), oldest first.
 
@@ -343,6 +373,7 @@ class Client:
         seen: str | None = None,
         team: str | None = None,
         seq: int | None = None,
+        no_answer_needed: bool = False,
     ) -> Case:
         """Change a case, for example by taking it or giving it to a colleague.
 
@@ -352,16 +383,45 @@ class Client:
         to remove the team.
 
         To close or snooze a case, pass the newest message that this user has dealt with as ``seq``.
-        If a later question waits, or any without ``seq``, the code is ``unread``.
+        If a later question waits, or any without ``seq``, the code is ``unread``. A wait that is
+        closed with ``no_answer_needed`` does not count as unanswered in the statistics.
         """
-        body = {"act": act, "to": to, "seen": seen, "seq": seq}
+        body: dict[str, object] = {"act": act, "to": to, "seen": seen, "seq": seq}
         if team is not None:
             body["team"] = team
-        return (
-            await self._reconnector.rest.request(
-                f"{_conversation_path(on)}/case", _CASE_DECODER, body
-            )
-        ).data.case
+        if no_answer_needed:
+            body["noAnswerNeeded"] = True
+        return await self._change_case(on, body)
+
+    async def hand_over(
+        self, conversation: str, *, note: str = "", notice: str = "", seq: int | None = None
+    ) -> Case:
+        """As a bot, leave a topic to a person. The customer keeps waiting.
+
+        ``note`` is for the team, and ``notice`` for the customer. With ``seq``, the newest message
+        that the bot has seen, a topic that is done or already a person's is ``forbidden``.
+        """
+        body: dict[str, object] = {"act": CaseAction.WAIT, "msg": note, "seq": seq}
+        if notice:
+            body["notice"] = notice
+        # The client id makes a repeat on another node change nothing.
+        return await self._change_case(conversation, body | {"clientId": new_client_id()})
+
+    async def _change_case(self, conversation: str, body: dict[str, object]) -> Case:
+        path = f"{_conversation_path(conversation)}/case"
+        return (await self._reconnector.rest.request(path, _CASE_DECODER, body)).data.case
+
+    # Other operations.
+
+    async def request(self, path: str, body: object = None, **query: str | int) -> Any:
+        """GET a path of the REST API, or POST ``body`` to it, and return the response's ``data``.
+
+        If a node does not respond, the request is repeated on the next one.
+        """
+        if not path.startswith("/") or "?" in path:
+            raise ValueError(f"path: expected one like /api/replies, with no query, got {path!r}")
+        target = quote(path, safe="/%") + (f"?{urlencode(query)}" if query else "")
+        return (await self._reconnector.rest.request(target, _ANY_DECODER, body)).data
 
     # Scheduled messages.
 
@@ -448,6 +508,7 @@ class Client:
         generated: bool = False,
         interim: bool = False,
         start_done: bool = False,
+        seq: int | None = None,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
@@ -471,6 +532,7 @@ class Client:
             generated=generated,
             interim=interim,
             start_done=start_done,
+            seq=seq,
         )
         return self._send_queue.put(to if sender == desk else sender, request, schedule)
 

@@ -62,6 +62,9 @@ class Case(cases.Case, frozen=True):
 
     blocked: bool = False
     promised_until: str = ""
+    for_person: bool = False
+    bot_until: str = ""
+    bot: str = ""
 
 
 class Welcome(server_events.Welcome):
