@@ -1,4 +1,4 @@
-# Keywords and answers for bot.py. An empty answer escalates the question to an agent.
+# Keywords and answers for bot.py. An empty answer hands the question over to a person.
 "person, human, somebody, colleague":
 open, opening hours, closed: We are here from Monday to Friday, 9:00 to 17:00.
 delivery, shipping, parcel: Parcels take two to three days. The mail that we sent you has the tracking number.

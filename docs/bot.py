@@ -1,13 +1,14 @@
-"""An example bot: it answers the questions in answers.yaml, and escalates the rest to an agent.
+"""An example bot: it answers the questions in answers.yaml, and hands the rest over to a person.
 
     zmqchat token create faq --display-name "Quick answers" > faq.token
     python docs/bot.py http://127.0.0.1:8001 faq.token
 
 Further arguments, such as "Delivery" "Returns", become buttons below each answer.
-To use a language model, call it in `answer`.
+To use a language model, await it in `answer`; see docs/developers/bots.md.
 """
 
 import asyncio
+import logging
 import re
 import sys
 from collections.abc import Sequence
@@ -15,99 +16,89 @@ from pathlib import Path
 
 import yaml
 
-from zmqchat.client import (
-    CaseAction,
-    Client,
-    Message,
-    Refused,
-    Team,
-    Token,
-    Unanswered,
-    Unreachable,
-)
+from zmqchat.client import CaseAction, Client, Edit, Message, Refused, Token, Unreachable, Welcome
 
-ANSWERS = Path(__file__).with_name("answers.yaml")
-ESCALATION_TEXT = "I will call a colleague, who answers you here."
-RETRY_S = 5
-staff: set[str] = set()  # people who are at the desk, or have just left it
-
-
-def read_answers(file: Path) -> list[tuple[re.Pattern[str], str | None]]:
-    """Return each answer with a pattern that matches its case-folded keywords."""
-    with file.open("rb") as content:  # keys such as no and 24 must stay strings
-        known = yaml.load(content, yaml.BaseLoader)
-    return [
-        (
-            re.compile("|".join(rf"(?<![a-z]){re.escape(word)}" for word in _words(key))),
-            text or None,
-        )
-        for key, text in known.items()
-    ]
-
-
-def _words(key: str) -> list[str]:
-    return [word.strip() for word in re.split("[,;，、；]", key.casefold()) if word.strip()]
-
-
-KNOWN = read_answers(ANSWERS)
+# With this loader, keys such as no and 24 stay strings.
+KNOWN = yaml.load(Path(__file__).with_name("answers.yaml").read_bytes(), yaml.BaseLoader)
+HANDOVER_TEXT = "I will call a colleague, who answers you here."
+QUIET_S = 1.0  # customers often send a question in several messages
+TAKE_EVERY_S = 10.0  # a `take` lasts 30 s
+ANSWER_TIMEOUT_S = 60.0
+log = logging.getLogger("bot")
+turns: dict[str, asyncio.Task[None]] = {}  # by customer
 
 
 async def answer(conversation: list[Message]) -> str | None:
-    """Answer the last message of a conversation; None escalates it."""
-    question = conversation[-1].msg.casefold()
-    return next((text for words, text in KNOWN if words.search(question)), None)
+    """Answer the current topic, oldest message first; None hands it over."""
+    answered = max((one.seq for one in conversation if one.sender != one.conversation), default=0)
+    question = "\n".join(one.msg for one in conversation if one.seq > answered).casefold()
+    for keywords, text in KNOWN.items():
+        words = filter(None, map(str.strip, re.split("[,;，、；]", keywords.casefold())))
+        if any(re.search(rf"(?<![a-z]){re.escape(word)}", question) for word in words):
+            return text or None
+    return None
 
 
-async def is_escalated(bot: Client, customer: str) -> bool:
-    """Whether an agent has the conversation, or was already requested."""
-    case, entries = await bot.case(customer)
-    since = case.waiting_since
-    return case.assignee in staff or any(
-        since and entry.create_time >= since and entry.kind in (CaseAction.WAIT, CaseAction.ASSIGN)
-        for entry in entries
-        if entry.author  # not automatic assignment
-    )
+async def take(bot: Client, customer: str) -> None:
+    try:
+        await bot.act(CaseAction.TAKE, on=customer)
+    except Refused as refused:
+        if refused.reason != "too_late":  # agents see the customer, but an answer still helps
+            raise
 
 
-async def reply(bot: Client, question: Message, buttons: Sequence[str]) -> None:
-    customer = question.conversation
-    if await is_escalated(bot, customer):
+async def reply(bot: Client, customer: str, buttons: Sequence[str]) -> None:
+    await take(bot, customer)
+    await asyncio.sleep(QUIET_S)
+    topic = await bot.topic(customer)
+    said = [one for one in topic if not (one.interim or one.withdrawn)]
+    thinking = asyncio.create_task(asyncio.wait_for(answer(said), ANSWER_TIMEOUT_S))
+    try:
+        while not (await asyncio.wait([thinking], timeout=TAKE_EVERY_S))[0]:
+            await take(bot, customer)
+    finally:
+        thinking.cancel()
+    if error := thinking.exception():
+        log.error("cannot answer %s, handing over", customer, exc_info=error)
+    elif text := (thinking.result() or "").strip():
+        await bot.send(text, to=customer, buttons=buttons, seq=topic[-1].seq)
         return
-    conversation = [*await bot.history(customer, before=question.seq), question]
-    text = None if question.wants_person else await answer(conversation)
-    if await is_escalated(bot, customer):  # an agent took over meanwhile
-        return
-    await bot.send(
-        text or ESCALATION_TEXT,
-        to=customer,
-        buttons=buttons if text else (),
-        client_id=f"answer-{question.id}",  # a retry, or a second copy of this bot, adds no answer
-    )
-    if text is None:
-        await bot.act(CaseAction.WAIT, on=customer)
+    note = f"The bot failed: {type(error).__name__}" if error else "The bot has no answer."
+    await bot.hand_over(customer, note=note, notice=HANDOVER_TEXT, seq=topic[-1].seq)
 
 
-async def serve(bot: Client, question: Message, buttons: Sequence[str] = ()) -> None:
-    """Reply to a question, and try again for as long as no node responds."""
-    while True:
-        try:
-            return await reply(bot, question, buttons)
-        except (Refused, Unanswered, Unreachable) as error:
-            print(f"cannot answer {question.conversation}: {error}", file=sys.stderr)
-            if isinstance(error, Refused):
-                return None
-        await asyncio.sleep(RETRY_S)
+def start_turn(bot: Client, customer: str, buttons: Sequence[str]) -> asyncio.Task[None]:
+    def finish(turn: asyncio.Task[None]) -> None:
+        if turns.get(customer) is turn:
+            del turns[customer]
+        if not turn.cancelled() and (error := turn.exception()):
+            log.warning("left %s to the team: %r", customer, error)
+
+    if customer in turns:
+        turns[customer].cancel()  # its answer would be outdated
+    turns[customer] = asyncio.create_task(reply(bot, customer, buttons))
+    turns[customer].add_done_callback(finish)
+    return turns[customer]
+
+
+async def catch_up(bot: Client, buttons: Sequence[str]) -> None:
+    try:
+        for customer in await bot.waiting():  # one at a time, to spare the model
+            if customer not in turns:
+                await asyncio.wait([start_turn(bot, customer, buttons)])
+    except (Refused, Unreachable) as error:
+        log.warning("cannot list the waiting customers: %r", error)
 
 
 async def main(node: str, token: str, buttons: Sequence[str] = ()) -> None:
     async with Client.connect(node, Token(token)) as bot, asyncio.TaskGroup() as tasks:
         print(bot.welcome.display_name, "is here", flush=True)
         async for event in bot:
-            if isinstance(event, Team):
-                staff.clear()
-                staff.update({*event.here, *event.gone} - {bot.welcome.user})
-            elif isinstance(event, Message) and event.sender == event.conversation:
-                tasks.create_task(serve(bot, event, buttons))
+            message = event.message if isinstance(event, Edit) else event
+            if isinstance(event, Welcome):  # also after a reconnect
+                tasks.create_task(catch_up(bot, buttons))
+            elif isinstance(message, Message) and message.sender == message.conversation:
+                start_turn(bot, message.conversation, buttons)
 
 
 if __name__ == "__main__":

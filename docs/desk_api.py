@@ -29,10 +29,10 @@ class RefusalError(Exception):
         self.reason = body.get("reason")
 
 
-def call(*path: str, body: object = None, **query: object) -> Any:
-    """GET a path below /api, or POST the body to it. Return the decoded response."""
-    encoded = "/".join(quote(part, safe="") for part in path)
-    url = f"{os.environ['ZMQCHAT_URL'].rstrip('/')}/api/{encoded}?{urlencode(query, doseq=True)}"
+def call(*path: str, body: object = None, root: str = "api", **query: object) -> Any:
+    """GET a path below the root, or POST the body to it. Return the decoded response."""
+    encoded = "/".join(quote(part, safe="") for part in (root, *path))
+    url = f"{os.environ['ZMQCHAT_URL'].rstrip('/')}/{encoded}?{urlencode(query, doseq=True)}"
     data = None if body is None else json.dumps(body).encode()
     request = Request(url, data, {"Content-Type": "application/json"})  # noqa: S310 - your own URL
     request.add_unredirected_header("Authorization", f"Bearer {os.environ['ZMQCHAT_TOKEN']}")

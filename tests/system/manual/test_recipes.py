@@ -140,7 +140,7 @@ async def test_only_answers_end_a_wait_in_the_python_recipes(tmp_path):
             for page, part, is_answer in (
                 ("client.md", "delay=", False),
                 ("client.md", ".prepared(", False),
-                ("buttons.md", ".send(", True),
+                ("bots.md", "buttons=", True),
                 ("formatted-text.md", ".send(", True),
             ):
                 await shop.call("/api/messages", {"msg": "Where is it?"}, "carl")
