@@ -92,6 +92,7 @@ export class Standby {
     }
     if (key === KEY.ERASED) forgetSpeech(data.conversation);
     if (key === KEY.HIDDEN && data.conversation === null) this.#checkAccount();
+    if (key === KEY.CASE) badge?.botCases.onCase(data);
     if (isRemoval || key === KEY.CASE) badge?.onChange();
     if (isRemoval || key === KEY.WELCOME || key === KEY.NOTIFICATION) bell?.reload();
     if (isRemoval) for (const watcher of removalWatchers) watcher();

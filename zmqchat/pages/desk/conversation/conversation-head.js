@@ -67,6 +67,8 @@ function timingText(name, { status, blocked, waitingSince, snoozed, snoozedUntil
 
 /** @param {Case} caseState */
 function reminderText(caseState) {
+  const bot = team?.getWorkingBot(caseState);
+  if (team && bot) return t("case.bot_working", { name: team.getName(bot.user) });
   const text = (caseState.snoozed || isWoken(caseState)) && caseState.reminder;
   return text && t("case.reminder", { text });
 }

@@ -65,6 +65,8 @@ const REASON_LABELS = Object.freeze({
   thanks: "entry.thanks",
   offered: "entry.offered",
   helped: "entry.helped",
+  handover: "entry.handover",
+  solved: "entry.solved",
   signed_in: "entry.signed_in",
   spam: "entry.spam",
   duplicate: "entry.duplicate",
@@ -95,8 +97,9 @@ function isNote({ kind, msg, reason }) {
  * @param {CaseEntry} entry
  * @param {NameLookup} getName
  */
-function entryText({ kind, agent, to, team, reason }, getName) {
-  const names = { agent: staffName(agent), name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
+function entryText({ kind, author, agent, to, team, reason }, getName) {
+  const by = reason === "handover" ? getName.agent(author) : staffName(agent); // with the mark of a bot
+  const names = { agent: by, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
   if (reason && reason in REASON_LABELS) return t(REASON_LABELS[reason], names);
   if (reason && (kind === "give" || kind === "give_back")) {
     return t(to ? (AUTO_ASSIGN_LABELS[reason] ?? "entry.auto") : "entry.auto_released", names);

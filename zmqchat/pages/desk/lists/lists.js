@@ -24,6 +24,7 @@
 
 import { serverDate, serverNow } from "../../client/clock.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
+import { makeLapseTimer } from "../../shell/bot-work.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter } from "../state/filter-rules.js";
@@ -53,6 +54,7 @@ export class Lists {
   lastingFilter;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
+  botCount = 0; // the customers who would belong to `waiting`, but are with a bot
   /** @type {Query} */
   query = { tab: "waiting", filter: {} };
   found;
@@ -70,6 +72,7 @@ export class Lists {
   #nextQueries = {};
   #paging;
   #reservedToggle = make("button", "more");
+  #setLapseTimer = makeLapseTimer(() => this.#onChanged());
   #heading;
   #isReadOnly;
   #toReveal = ""; // a row to scroll to after the next render
@@ -241,20 +244,16 @@ export class Lists {
     const { inbox, roster, presence, team } = this.#sources;
     this.#selected = selected;
     this.namesakes.update();
-    const { waiting, others } = this.queue.findWaiting();
+    this.#setLapseTimer([...this.queue.waits.keys()].map(this.#getCase), serverNow());
+    const { waiting, others, withBots } = this.queue.findWaiting();
+    this.#totals.withBots = withBots;
+    this.botCount = withBots.length;
     this.running.update(serverNow(), selected);
     this.#followNext(waiting);
     if (team) this.#paging.followUnattended(this.#sources, this.#totals.unreserved, serverNow());
-    this.unloadedCount = this.#totals.countUnloaded(makeQuery("waiting", {}, this.#totals.unreserved), waiting) ?? 0;
-    if (team) {
-      const myQueue = makeQuery("waiting", { assignee: team.user });
-      this.myUnloadedCount = this.#totals.countUnloaded(myQueue, this.queue.myWaiting) ?? 0;
-    }
-    const reservedCount = this.#totals.countReserved(this.lastingFilter.switchTab(this.query, "waiting").filter, waiting, others);
-    const count = this.#totals.showsReserved ? 0 : reservedCount;
-    const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
-    setText(this.#reservedToggle, t(this.#totals.showsReserved ? "desk.hide_theirs" : "desk.show_theirs"));
-    this.#reservedToggle.hidden = reservedCount === 0;
+    this.unloadedCount = this.#totals.countUnloaded({}, waiting, this.#totals.unreserved) ?? 0;
+    if (team) this.myUnloadedCount = this.#totals.countUnloaded({ assignee: team.user }, this.queue.myWaiting) ?? 0;
+    const othersText = this.#showReservedToggle(waiting, others);
     const empty = {
       waiting: `${t("desk.nobody_waiting")} ${othersText}`,
       mine: t("desk.mine_empty"),
@@ -310,6 +309,22 @@ export class Lists {
     this.#sources.mentions?.showCount();
   }
 
+  /**
+   * @param {string[]} waiting
+   * @param {string[]} others
+   * @returns {string} the line that counts the hidden customers of colleagues and bots
+   */
+  #showReservedToggle(waiting, others) {
+    const { filter } = this.lastingFilter.switchTab(this.query, "waiting");
+    const { showsReserved, withBots } = this.#totals;
+    const count = this.#totals.countReserved(filter, waiting, others);
+    const number = this.#totals.select(filter, withBots).length;
+    setText(this.#reservedToggle, t(`desk.${showsReserved ? "hide" : "show"}_${count > 0 ? "theirs" : "bots"}`));
+    this.#reservedToggle.hidden = count + number === 0;
+    const texts = [count && t("desk.with_colleagues", { count }), number && t("desk.with_bots", { number })];
+    return showsReserved ? "" : texts.filter(Boolean).join(" ");
+  }
+
   /** @param {string | null} selected */
   #showFound(selected) {
     const { found } = this;
@@ -350,7 +365,7 @@ export class Lists {
    * @returns {import("./paging.js").Section[]}
    */
   #split(list, filter, rows) {
-    if (list === "waiting") return [{ query: this.#totals.makeWaitingQuery(filter), rows }];
+    if (list === "waiting") return [{ query: makeQuery("waiting", filter, this.#totals.shownFilters), rows }];
     if (filter.status === "snoozed") return [{ query: makeQuery("snoozed", filter), rows }];
     if (list !== "mine" && filter.status !== "open") return [{ query: makeQuery("all", filter), rows }];
     const own = list === "mine" ? [`assignee:${this.#sources.team?.user}`] : [];
@@ -389,8 +404,7 @@ export class Lists {
     const { inbox, team, directory } = this.#sources;
     if (!inbox.hasMore(QUEUE)) return;
     const filter = { ...this.filter, status: undefined, assignee: undefined };
-    const listed = waiting.filter((name) => matchesFilter(filter, name, this.#getCase(name)));
-    const fresh = listed.filter((name) => !this.queue.isSkipped(name) && !this.queue.getAnswerTime(name));
+    const fresh = this.#totals.select(filter, waiting).filter((name) => !this.queue.isSkipped(name) && !this.queue.getAnswerTime(name));
     const follow = (/** @type {string[]} */ filters, /** @type {string[]} */ rows) =>
       this.#paging.follow([{ query: makeQuery("waiting", filter, filters), rows }], this.#selected);
     const otherTeams = directory?.all.filter(({ id }) => directory.isOtherTeam(id)) ?? [];
@@ -418,7 +432,7 @@ export class Lists {
     this.#onChanged();
   }
 
-  /** @param {boolean} isShown whether "waiting" includes the customers of colleagues */
+  /** @param {boolean} isShown whether "waiting" includes the customers of colleagues and bots */
   showReserved(isShown) {
     this.#totals.showsReserved = isShown;
     this.reset();

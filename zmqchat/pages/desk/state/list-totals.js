@@ -3,7 +3,6 @@
  *
  * @typedef {import("./query.js").Tab} ListName
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
- * @typedef {import("./list-ranges.js").ListQuery} ListQuery
  * @typedef {{count: number, isExact: boolean}} Total otherwise there are at least that many
  */
 
@@ -11,7 +10,9 @@ import { makeQuery } from "../lists/paging.js";
 import { matchesFilter } from "./filter-rules.js";
 
 export class ListTotals {
-  showsReserved = false; // whether "waiting" includes the customers of colleagues
+  showsReserved = false; // whether "waiting" includes the customers of colleagues and bots
+  /** @type {string[]} rows that the node counts as waiting, but that are with a bot */
+  withBots = [];
   #sources;
   /** @type {import("./queue.js").CaseLookup} */
   #getCase = (name) => this.#sources.roster.summary(name).case;
@@ -26,18 +27,28 @@ export class ListTotals {
     return this.#sources.team?.reserving.map((user) => `-assignee:${user}`) ?? [];
   }
 
-  /** @param {ListFilter} filter return the query of "waiting" as it is shown */
-  makeWaitingQuery(filter) {
-    return makeQuery("waiting", filter, this.showsReserved ? [] : this.unreserved);
+  /** The further filters of "waiting" as it is shown. */
+  get shownFilters() {
+    return this.showsReserved ? [] : this.unreserved;
   }
 
   /**
-   * @param {ListQuery} query a part of the queue
-   * @param {string[]} known its rows in the roster, with tasks, which the node does not count
+   * @param {ListFilter} filter
+   * @param {string[]} names
    */
-  countUnloaded(query, known) {
-    const count = known.filter((name) => this.#getCase(name)?.waitingSince).length;
-    const total = this.#sources.inbox.getTotal(query, count);
+  select(filter, names) {
+    return names.filter((name) => matchesFilter(filter, name, this.#getCase(name)));
+  }
+
+  /**
+   * @param {ListFilter} filter a part of the queue
+   * @param {string[]} known its rows in the roster, with tasks, which the node does not count
+   * @param {string[]} [more] further filters
+   */
+  countUnloaded(filter, known, more) {
+    const loaded = new Set([...known, ...this.select(filter, this.withBots)]);
+    const count = [...loaded].filter((name) => this.#getCase(name)?.waitingSince).length;
+    const total = this.#sources.inbox.getTotal(makeQuery("waiting", filter, more), count);
     return total === undefined ? undefined : total - count;
   }
 
@@ -88,13 +99,9 @@ export class ListTotals {
    * @param {string[]} others
    */
   countReserved(filter, waiting, others) {
-    const isListed = (/** @type {string} */ name) =>
-      matchesFilter(filter, name, this.#getCase(name));
-    const [free, reserved] = [waiting.filter(isListed), others.filter(isListed)];
-    const allUnloaded =
-      this.countUnloaded(makeQuery("waiting", filter), [...free, ...reserved]) ?? 0;
-    const freeUnloaded =
-      this.countUnloaded(makeQuery("waiting", filter, this.unreserved), free) ?? allUnloaded;
+    const [free, reserved] = [this.select(filter, waiting), this.select(filter, others)];
+    const allUnloaded = this.countUnloaded(filter, [...free, ...reserved]) ?? 0;
+    const freeUnloaded = this.countUnloaded(filter, free, this.unreserved) ?? allUnloaded;
     return reserved.length + Math.max(0, allUnloaded - freeUnloaded);
   }
 
@@ -103,7 +110,7 @@ export class ListTotals {
    * @param {string[]} known its rows of "waiting" in the roster
    */
   #countWaiting(filter, known) {
-    const unloaded = this.countUnloaded(this.makeWaitingQuery(filter), known);
+    const unloaded = this.countUnloaded(filter, known, this.shownFilters);
     return unloaded === undefined ? undefined : known.length + unloaded;
   }
 }

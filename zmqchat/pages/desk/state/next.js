@@ -1,7 +1,7 @@
 /**
  * Decides who waits for this agent, which rows each list has, and who is next.
  *
- * The waiting list is sorted in queue-order.js, and omits cases assigned to available colleagues. The
+ * The waiting list is sorted in queue-order.js, and omits cases of available colleagues and working bots. The
  * other lists are sorted by latest message. Customers without messages come last, sorted by name.
  * Closed cases are hidden or moved to the end, except in "all". Tasks (see mentions.js) count as
  * waiting until they have been opened.
@@ -9,6 +9,7 @@
  * @typedef {import("./queue-order.js").Wait} Wait
  */
 
+import { isWithBot } from "../../shell/bot-work.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { hasWantedStatus, isSearch } from "./query.js";
@@ -55,15 +56,27 @@ export class AgentQueue {
    * @returns {Map<string, import("../../shell/alert-rule.js").Need>} her own customers first
    */
   findNeeds(isAway) {
-    const { waiting, others } = this.findWaiting();
+    const { waiting, others, withBots } = this.findWaiting();
     const unattended = isAway ? [] : this.#list.running.unattended;
     const names = [...waiting.filter((name) => this.isMine(name)), ...waiting, ...unattended];
     const needs = new Map(
       names.filter((name) => !this.getAnswerTime(name)).map((name) => [name, this.#makeNeed(name)]),
     );
-    for (const name of [...others, ...waiting.filter((name) => this.#hasStandIn(name))])
-      needs.set(name, { ...this.#makeNeed(name), kind: "colleagues" });
+    for (const name of [
+      ...others,
+      ...withBots,
+      ...waiting.filter((name) => this.#hasStandIn(name)),
+    ])
+      needs.set(name, {
+        ...this.#makeNeed(name),
+        kind: this.#isWithBot(name) ? "bot" : "colleagues",
+      });
     return needs;
+  }
+
+  /** @param {string} name */
+  #isWithBot(name) {
+    return isWithBot(this.#getCase(name), this.#clock.now());
   }
 
   /** @param {string} name whether a colleague serves this live chat for its absent assignee */
@@ -80,7 +93,10 @@ export class AgentQueue {
   #makeNeed(name) {
     const wait = this.waits.get(name);
     const { preview } = this.#sources.roster.summary(name);
-    const isQuestion = preview?.sender === name && !preview.withdrawn && !preview.interim;
+    // A bot that answers and then hands over leaves its own message last.
+    const isHandedOver = wait && preview?.automatic && this.#getCase(name)?.forPerson;
+    const isQuestion =
+      (preview?.sender === name || isHandedOver) && !preview.withdrawn && !preview.interim;
     const message = isQuestion
       ? { seq: preview.seq, time: Date.parse(preview.createTime) }
       : { seq: 0, time: 0 };
@@ -198,7 +214,8 @@ export class AgentQueue {
     if (omitSkipped && this.isSkipped(name)) return false;
     const state = this.#getCase(name);
     const isReserved =
-      this.#list.query.filter.assignee === undefined && this.#sources.team?.reservedFor(state);
+      this.#isWithBot(name) ||
+      (this.#list.query.filter.assignee === undefined && this.#sources.team?.reservedFor(state));
     return hasWantedStatus(this.#list.query.filter, state) && !isReserved && this.#isFree(name);
   }
 
@@ -301,13 +318,19 @@ export class AgentQueue {
     return this.#makeWait(name) ?? undefined;
   }
 
-  /** Split the waiting customers. Those reserved for a colleague are returned as `others`. */
+  /** Split the waiting customers. Those reserved for a colleague are `others`, even while with a bot. */
   findWaiting() {
     const { team, mentions } = this.#sources;
-    const [all, tasks] = [[...this.waits.keys()], mentions?.tasks];
-    const isReserved = (/** @type {string} */ name) =>
-      team?.reservedFor(this.#getCase(name)) && !tasks?.has(name);
-    return { waiting: all.filter((name) => !isReserved(name)), others: all.filter(isReserved) };
+    const tasks = mentions?.tasks;
+    /** @type {Record<"waiting" | "others" | "withBots", string[]>} */
+    const parts = { waiting: [], others: [], withBots: [] };
+    for (const name of this.waits.keys()) {
+      const part = team?.reservedFor(this.#getCase(name))
+        ? "others"
+        : this.#isWithBot(name) && "withBots";
+      parts[part && !tasks?.has(name) ? part : "waiting"].push(name);
+    }
+    return parts;
   }
 
   /**

@@ -19,12 +19,13 @@ export function makeTitle(pendingCount, { unattended, silent }, isLost, t) {
 }
 
 /**
- * @param {{waiting: number, silent: number, known: number}} counts of conversations
+ * @param {{waiting: number, silent: number, withBots?: number, known: number}} counts of conversations
  * @param {{role: string} | null} account
  */
-export function getPaneState({ waiting, silent, known }, account) {
+export function getPaneState({ waiting, silent, withBots, known }, account) {
   if (waiting > 0) return "waiting";
   if (silent > 0) return "silent";
+  if (withBots) return "bots";
   if (known > 0) return "answered";
   // An agent's lists may be empty only because all conversations belong to other teams.
   return account === null || account.role === "admin" ? "setup" : "empty";

@@ -2,13 +2,16 @@
  * The agent's colleagues, their availability and their assignments.
  *
  * A conversation is reserved while its assignee is available. Once the node reports that the
- * assignee has been absent for two minutes, any agent may take the conversation.
+ * assignee has been absent for two minutes, any agent may take the conversation. A bot as
+ * assignee reserves nothing; see shell/bot-work.js.
  *
  * @typedef {import("../../client/protocol.js").Colleague} Colleague
  * @typedef {import("../../client/protocol.js").Case} Case
  */
 
+import { serverNow } from "../../client/clock.js";
 import { Resource } from "../../net/resource.js";
+import { isWithBot } from "../../shell/bot-work.js";
 import { STAY_MS } from "../../shell/unattended.js";
 
 export class Team {
@@ -47,7 +50,7 @@ export class Team {
 
   /** The colleagues whose conversations are reserved. */
   get reserving() {
-    return [...this.#recentlyActive].filter((user) => user !== this.#currentUser).sort();
+    return [...this.#recentlyActive].filter((assignee) => this.reservedFor({ assignee })).sort();
   }
 
   get state() {
@@ -84,6 +87,11 @@ export class Team {
     const loaded = this.#colleagues;
     if (available.every((user) => loaded.has(user)) && loaded.size > 0) return;
     await this.reload();
+  }
+
+  /** @param {string} [bot] one that was created after the last load, and need not connect */
+  async reloadIfUnknown(bot) {
+    if (bot && !this.#colleagues.has(bot)) await this.reload();
   }
 
   reload() {
@@ -128,21 +136,14 @@ export class Team {
   }
 
   /**
-   * @param {Case | null} caseState
+   * @param {Pick<Case, "assignee"> | null} caseState
    * @returns {string | null} the colleague for whom the case is reserved; null if this agent may
    *   take it
    */
   reservedFor(caseState) {
-    const assignee = caseState?.assignee ?? null;
-    return assignee === this.#currentUser || !this.#recentlyActive.has(assignee ?? "")
-      ? null
-      : assignee;
-  }
-
-  /** @param {Case | null} caseState whether it is assigned to a person, but not reserved for them */
-  isAssigneeAbsent(caseState) {
-    const role = this.getAssignee(caseState)?.role ?? "bot";
-    return role !== "bot" && !this.isMine(caseState) && !this.reservedFor(caseState);
+    const assignee = caseState?.assignee ?? "";
+    const isColleague = assignee !== this.#currentUser && this.#colleagues.get(assignee)?.role !== "bot";
+    return isColleague && this.#recentlyActive.has(assignee) ? assignee : null;
   }
 
   /**
@@ -153,8 +154,11 @@ export class Team {
    * @returns {string | null} "" if it is with the queue or a bot, and null if with nobody
    */
   findKeeper({ case: caseState, answer, lastTime }, directory) {
-    const { assignee, waitingSince, team } = caseState ?? {};
-    if (assignee && !this.isAssigneeAbsent(caseState)) return assignee;
+    const { waitingSince, team, forPerson } = caseState ?? {};
+    if (isWithBot(caseState, serverNow()) || (answer?.automatic && !waitingSince && !forPerson)) return "";
+    const role = this.getAssignee(caseState)?.role;
+    const assignee = role === "bot" ? null : caseState?.assignee;
+    if (assignee && (!role || this.isMine(caseState) || this.reservedFor(caseState))) return assignee;
     if (!assignee && waitingSince) return "";
     // Messages carry only the display name, which colleagues can share.
     const authors = [...this.#colleagues.values()]
@@ -166,6 +170,11 @@ export class Team {
     if (authors.includes(this.#currentUser)) return this.#currentUser;
     // After a handover, a member of another team may no longer see it.
     return authors.find((user) => this.#recentlyActive.has(user) && !directory?.isOtherTeam(team, user)) ?? null;
+  }
+
+  /** @param {Case | null} caseState return the bot that is working on it */
+  getWorkingBot(caseState) {
+    return isWithBot(caseState, serverNow()) ? this.#colleagues.get(caseState?.bot ?? "") : undefined;
   }
 
   /**
