@@ -76,13 +76,15 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
 
 @pytest.mark.usefixtures("_bot")
 @pytest.mark.parametrize("labels", [["Opening hours", "Delivery", "Returns"]])
-def test_buttons_lead_to_answers_and_to_a_person(windows: Windows, staff: Staff) -> None:
+def test_buttons_lead_to_answers_and_to_a_person(
+    windows: Windows, staff: Staff, labels: list[str]
+) -> None:
     nora = windows.named_customer(staff.urls[0], "Nora")
     page = nora.page
     page.set_viewport_size({"width": 360, "height": 640})
     buttons = page.get_by_role("group", name="Choices").get_by_role("button")
     nora.say("How long is shipping?")
-    expect(buttons).to_have_text(["Opening hours", "Delivery", "Returns", "Talk to a person"])
+    expect(buttons).to_have_text([*labels, "That solved it", "Talk to a person"])
     page.locator("#text").fill("A draft")
     buttons.first.press("Enter")
     nora.sees(HOURS)
@@ -93,7 +95,7 @@ def test_buttons_lead_to_answers_and_to_a_person(windows: Windows, staff: Staff)
     expect(page.locator("#text")).to_have_value("A draft")
     is_accessible(page)
     buttons.last.dblclick()
-    nora.sees(CALLING)
+    nora.sees("Talk to a person")
     expect(buttons).to_have_count(0)
     assert nora.texts().count("Talk to a person") == 1
 
