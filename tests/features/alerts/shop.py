@@ -9,6 +9,7 @@ import msgspec
 from tests.store.stores import draft, opened, send
 from tests.support.accounts import set_confirmed_email
 from tests.support.cases import action
+from zmqchat.chat.chat import pass_staff
 from zmqchat.config import Config
 from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
 from zmqchat.config.targets import DeadlineRules
@@ -85,6 +86,7 @@ class AlertShop:
         }
         sources = SettingsSources(config, secrets, SecretCipher(b"s" * 32))
         self.settings = LiveSettings(sources, store, lambda: None)
+        self.settings.teams.on_change(lambda: pass_staff(store, self.settings))
         await self.settings.reload()
         self.replace_node()
 

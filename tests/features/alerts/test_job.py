@@ -45,19 +45,34 @@ async def test_alert_escalates_from_the_assignee_to_the_team(db):
         assert await shop.after(3600) == {}
 
 
-async def test_a_bot_that_takes_a_case_suspends_its_alert_for_two_minutes(db):
+async def test_a_bot_that_takes_a_case_suspends_its_alert_while_it_repeats_that(db):
     async with alert_shop(db) as shop:
         await shop.store.write(bots.renew, "faq", None)
         await shop.write("zoe")
         await shop.act("zoe", CaseAction.TAKE, "faq")
-        assert await shop.after(119) == {}
-        assert await shop.after(61) == to_agents("push", "zoe")
+        for _ in range(4):
+            assert await shop.after(29) == {}
+            await shop.act("zoe", CaseAction.TAKE, "faq")
+        assert await shop.after(3) == {}
+        assert await shop.after(1) == to_agents("push", "zoe")
 
 
-@pytest.mark.parametrize(("scope", "waits"), [(Scope.READ, False), (Scope.SEND, True)])
-async def test_an_alert_waits_only_for_a_bot_that_can_act(db, scope, waits):
+async def test_a_bot_that_dies_suspends_an_alert_for_half_a_minute(db):
     async with alert_shop(db) as shop:
-        await shop.store.write(api_tokens.create, api_tokens.NewApiToken("program", (scope,)))
+        await shop.store.write(bots.renew, "faq", None)
+        await shop.write("zoe")
+        await shop.act("zoe", CaseAction.TAKE, "faq")
+        assert await shop.after(29) == {}
+        assert await shop.after(1) == to_agents("push", "zoe")
+
+
+@pytest.mark.parametrize(
+    ("scopes", "waits"),
+    [((Scope.READ,), False), ((Scope.SEND,), False), ((Scope.READ, Scope.SEND), True)],
+)
+async def test_an_alert_waits_only_for_a_bot_that_can_answer(db, scopes, waits):
+    async with alert_shop(db) as shop:
+        await shop.store.write(api_tokens.create, api_tokens.NewApiToken("program", scopes))
         await shop.settings.reload()
         await shop.write("zoe")
         if waits:
@@ -138,9 +153,8 @@ async def test_agents_who_are_off_duty_are_skipped(db):
         await shop.settings.reload()
         await shop.write("zoe", agent="anna")
         await shop.write("zoe")
-        assert await shop.after(1) == {}  # the bot may still answer
-        assert await shop.after(2) == {"push ben": "zoe"}
-        assert await shop.after(60) == {"push anna": "zoe"}
+        assert await shop.after(1) == {"push ben": "zoe"}  # no grace: Anna has answered
+        assert await shop.after(62) == {"push anna": "zoe"}
 
 
 async def test_push_after_a_pause_covers_all_waiting_customers(db):

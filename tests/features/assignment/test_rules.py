@@ -107,6 +107,12 @@ def test_taken_case_moves_only_if_its_assignee_leaves():
     assert decided(queue, {"ben": 0}, 15, gone={"anna"}) == ["ben agent_left"]
 
 
+def test_nobody_is_assigned_while_a_bot_is_working():
+    queue, counts = [case(bot_until=30_000)], {"ben": 0}
+    assert decided(queue, counts, 29) == []
+    assert decided(queue, counts, 30) == ["ben available"]
+
+
 def test_typing_restarts_the_timer():
     queue, counts = [case(assignee="anna", typed_at=50_000)], {"anna": 1, "ben": 0}
     assert decided(queue, counts, 109) == []

@@ -107,7 +107,10 @@ class ArticleOfferHandler(_CustomerArticlesHandler):
         for_sites=True,
     )
     async def post(self, user: str) -> None:
-        """Agents see the titles in the case's history. The customer continues to wait."""
+        """Agents see the titles in the case's history. The customer continues to wait.
+
+        There are none while a bot has taken the question.
+        """
         customer, centre = await self._read(user)
         store, matcher = self.services.store, self.services.component(ArticleMatcher)
         matcher.check_rate(self.request, customer)

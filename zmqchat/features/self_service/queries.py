@@ -31,9 +31,11 @@ class OpenQuestions(NamedTuple):
 
 
 def read_unless_with_bot(database: Database, customer: str, now_ms: int) -> OpenQuestions | None:
+    """The chat itself waits for the grace, so that a program which asks at once gets an offer."""
     row = topics.find_conversation(database, customer)
-    is_with_bot = row is not None and turn_rules.is_working(row.bot_until, now_ms + _CLOCK_SLACK_MS)
-    return None if is_with_bot else read_questions(database, customer)
+    if row and row.bot and turn_rules.is_working(row.bot_until, now_ms + _CLOCK_SLACK_MS):
+        return None
+    return read_questions(database, customer)
 
 
 def read_questions(database: Database, customer: str) -> OpenQuestions | None:
