@@ -65,3 +65,6 @@ async def assert_lists_match(store, period, summary, by=None):
     assert (len(topics), times) == (summary.topics_closed, sorted(times, reverse=True))
     assert (int(statistics.median(times)) if times else None) == summary.usual_time_to_done_ms
     assert [row.rating for row in ratings] == ["bad"] * summary.bad + ["good"] * summary.good
+    for figure in ("bot_solved", "bot_unconfirmed", "bot_handed_over") if summary.is_bot else ():
+        listed = await list_all(store, period, Selection(figure, by, summary.key if by else ""))
+        assert len(listed) == getattr(summary, figure)

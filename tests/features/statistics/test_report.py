@@ -223,7 +223,7 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
 
         report = await store.read(read_report, days, now)
         assert report.total == statistics.Figures(
-            "", 1, 2, 1, 2, 200_000, 900_000, 1, 1, 2, 102_000, False
+            "", 1, 2, 1, 2, 200_000, 900_000, 1, 1, 2, 102_000, 0, 0, 0, False
         )
         assert report.days[0].p90_ms == 900_000
         assert [(row.name, row.median_ms, row.good, row.bad) for row in report.labels] == [

@@ -5,7 +5,7 @@ import datetime
 import math
 from typing import NamedTuple
 
-from zmqchat.features.statistics import overview
+from zmqchat.features.statistics import bot_topics, overview
 from zmqchat.features.statistics.facts import Grouping, Period
 from zmqchat.features.statistics.overview import DayTallies, GroupTallies, Overview, Summary
 from zmqchat.features.statistics.sources import days_between
@@ -29,6 +29,7 @@ class PageFigures(NamedTuple):
 
     overview: Overview
     rows: list[ExportedRow]
+    has_bots: bool  # whether or not they did anything, so that each period has the same columns
 
 
 def read(database: Database, period: Period) -> PageFigures:
@@ -48,7 +49,8 @@ def read(database: Database, period: Period) -> PageFigures:
         rows += _to_rows("week", weeks.summarize())
     rows += _to_rows("day", current.days)
     rows += _to_rows("previous_week" if is_weekly else "previous_day", previous.days)
-    return PageFigures(current, rows)
+    has_bots = period.scope.per_agent and bool(bot_topics.list_bots(database))
+    return PageFigures(current, rows, has_bots)
 
 
 def _to_rows(by: str, summaries: list[Summary]) -> list[ExportedRow]:

@@ -13,6 +13,7 @@ from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 
 _RATINGS_FOR_PERCENTAGE = 10
+_BOT_COLUMNS = ("bot_solved", "bot_unconfirmed", "bot_handed_over")
 _ROW_TITLES = {
     "total": ["figures.total"],
     "previous": ["figures.previous"],
@@ -64,6 +65,8 @@ class ExportTable:
 
     def rows(self, figures: PageFigures) -> Iterator[list[object]]:
         headings = self._headings(has_hours=figures.overview.has_hours)
+        if figures.has_bots:
+            headings |= {column: self._t(f"metric.{column}") for column in _BOT_COLUMNS}
         yield list(headings.values() if self._is_translated else headings)
         for record in self._records(figures):
             yield [record.get(column) for column in headings]
@@ -130,6 +133,7 @@ class ExportTable:
             "incoming_conversations": summary.incoming,
             "missed_target": summary.missed_target,
             "topics_closed": summary.topics_closed,
+            **{column: getattr(summary, column) for column in _BOT_COLUMNS},
         }
         medians = {
             "usual_wait": summary.usual_wait_ms,

@@ -1,4 +1,4 @@
-"""Reads the waits, ratings and closed topics of a period, one by one.
+"""Reads the waits, ratings and topics of a period, one by one.
 
 All figures count these *facts*, and the lists show them, so the page, the API and the file agree.
 """
@@ -17,7 +17,8 @@ import msgspec
 from peewee import SQL, Case, Value, fn
 
 from zmqchat.config.targets import DeadlineRules
-from zmqchat.features.statistics import sources
+from zmqchat.features.statistics import bot_topics, sources
+from zmqchat.features.statistics.bot_topics import BotOutcome
 from zmqchat.features.statistics.later_closings import LaterClosings
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.features.statistics.topic_labels import TopicLabels, keep_labelled
@@ -34,6 +35,7 @@ from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
     EndedWaitTable,
+    MessageTable,
     TopicTable,
     UserTable,
     fetch_rows,
@@ -59,19 +61,29 @@ class FactKind(enum.IntEnum):
     GOOD = enum.auto()
     BAD = enum.auto()
     TOPIC = enum.auto()  # it was closed
+    # A topic in which a bot acted, at the time of its first answer or handover; see `BotOutcome`.
+    BOT_SOLVED = enum.auto()
+    BOT_UNCONFIRMED = enum.auto()
+    BOT_HANDED_OVER = enum.auto()
 
 
 TIMED = frozenset({FactKind.ANSWERED, FactKind.WAITING})  # these make up the usual wait
 QUESTIONS = TIMED | {FactKind.UNANSWERED, FactKind.HELPED}
 WITH_TARGET = TIMED | {FactKind.UNANSWERED, FactKind.OTHER_END}
 RATINGS = frozenset({FactKind.GOOD, FactKind.BAD})
+_KIND_OF_OUTCOME = {
+    BotOutcome.SOLVED: FactKind.BOT_SOLVED,
+    BotOutcome.UNCONFIRMED: FactKind.BOT_UNCONFIRMED,
+    BotOutcome.HANDED_OVER: FactKind.BOT_HANDED_OVER,
+}
+_BOT_TOPICS = frozenset(_KIND_OF_OUTCOME.values())
 _WITH_DURATION = TIMED | {FactKind.TOPIC}
 _LOCATE = operator.attrgetter("conversation", "at")
 _KINDS = {int(kind): kind for kind in FactKind}
 
 
 class Fact(msgspec.Struct, gc=False):
-    """A wait, a rating or a closed topic."""
+    """A wait, a rating, a closed topic, or a bot's topic."""
 
     kind: FactKind
     rules: DeadlineRules  # the targets and opening hours that applied when it ended
@@ -135,6 +147,11 @@ class Period:
     lag_days: int = 0  # count only up to this time of day, that many days ago
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
+    def list_kinds(self, *, by_agent: bool) -> frozenset[FactKind]:
+        """Return the kinds that a report needs. Only a bot's own figures have its topics."""
+        has_bot_figures = by_agent or self.scope.agent is not None
+        return frozenset(FactKind) if has_bot_figures else frozenset(FactKind) - _BOT_TOPICS
+
     def _as_counted(self, fact: Fact, by: Grouping | None = None) -> Fact | None:
         """A bot's work counts only in its own row, but does not undo a missed target."""
         if fact.is_junk:
@@ -174,7 +191,7 @@ class Period:
 def read(
     database: Database,
     period: Period,
-    kinds: Collection[FactKind] = frozenset(FactKind),
+    kinds: Collection[FactKind],
     by: Grouping | None = None,
     began_before: int | None = None,
 ) -> Iterator[list[Fact]]:
@@ -296,9 +313,42 @@ def _read_stored(
                 if fact_kind is FactKind.UNANSWERED:
                     batch = _apply_closers(database, batch, period.scope)
                 yield batch
+    if not _BOT_TOPICS.isdisjoint(kinds):
+        yield from _read_bot_topics(database, period, edges, rules_at)
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
             yield _read_running(database, source, period)
+
+
+def _read_bot_topics(
+    database: Database, period: Period, edges: list[int], rules_at: past_rules.RulesAt
+) -> Iterator[list[Fact]]:
+    if not period.scope.per_agent or not (bots := bot_topics.list_bots(database)):
+        return
+    message, entry = MessageTable, CaseEntryTable
+    undecided = FactKind.BOT_UNCONFIRMED
+    answers = _select(
+        sources.bot_messages(bots), period, undecided, message.id, message.create_time
+    )
+    handovers = _select(sources.bot_handovers(bots), period, undecided, entry.id, entry.create_time)
+    read_handovers = _prepare_range(handovers, entry.create_time)
+    found = bot_topics.BotTopics(database, bots)
+    for start, end in itertools.pairwise(edges):
+        rows = itertools.chain(
+            fetch_rows(database, answers.where(sources.is_sent_between(start, end - 1))),
+            read_handovers(database, start, end - 1),
+        )
+        stop_if_abandoned()
+        acts = [fact for fact in _to_facts(rows, rules_at) if not fact.is_junk]
+        acts = keep_labelled(database, acts, period.scope.label, _LOCATE, may_have_ended=False)
+        batch = []
+        for fact in sorted(acts, key=operator.attrgetter("at")):
+            stop_if_abandoned()
+            bot = fact.agent or ""
+            if outcome := found.find_outcome(fact.conversation, fact.customer, bot, fact.at):
+                fact.kind = _KIND_OF_OUTCOME[outcome]
+                batch.append(fact)
+        yield batch
 
 
 def _apply_closers(database: Database, waits: list[Fact], scope: ReportScope) -> list[Fact]:

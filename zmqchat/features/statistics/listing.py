@@ -38,6 +38,9 @@ Figure = Literal[
     "overdue",
     "topics",
     "time_to_done",
+    "bot_solved",
+    "bot_unconfirmed",
+    "bot_handed_over",
 ]
 
 MAX_EXCERPT_CHARS = 200
@@ -52,6 +55,9 @@ _KINDS: dict[Figure, frozenset[FactKind]] = {
     "target": WITH_TARGET,
     "topics": frozenset({FactKind.TOPIC}),
     "time_to_done": frozenset({FactKind.TOPIC}),
+    "bot_solved": frozenset({FactKind.BOT_SOLVED}),
+    "bot_unconfirmed": frozenset({FactKind.BOT_UNCONFIRMED}),
+    "bot_handed_over": frozenset({FactKind.BOT_HANDED_OVER}),
 }
 _RATING_NAMES = {FactKind.GOOD: "good", FactKind.BAD: "bad"}
 

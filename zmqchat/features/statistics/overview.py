@@ -38,6 +38,10 @@ class Summary(msgspec.Struct, rename="camel"):
     missed_target: int  # the late answers, and the waits that are overdue or were closed overdue
     topics_closed: int
     usual_time_to_done_ms: int | None  # the median from the first question, in opening hours
+    # The topics in which a bot answered or handed over. They count only in its own figures.
+    bot_solved: int  # the customer confirmed that they were solved
+    bot_unconfirmed: int  # they ended without that, and without a person
+    bot_handed_over: int  # they went to a person
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
     incoming: int | None = None  # conversations in which a wait began; null for a group
 
@@ -127,6 +131,9 @@ class _Tally:
             missed_target=self._missed_target,
             topics_closed=counts[FactKind.TOPIC],
             usual_time_to_done_ms=_median(sorted(self._times_to_done)),
+            bot_solved=counts[FactKind.BOT_SOLVED],
+            bot_unconfirmed=counts[FactKind.BOT_UNCONFIRMED],
+            bot_handed_over=counts[FactKind.BOT_HANDED_OVER],
             is_bot=self.is_bot,
         )
 
@@ -230,7 +237,8 @@ def read(
         for tally in by_time:
             tally.add_questions(questions)
 
-    for batch in facts.read(database, period, by="label" if "label" in groups else None):
+    kinds = period.list_kinds(by_agent=agents is not None)
+    for batch in facts.read(database, period, kinds, by="label" if "label" in groups else None):
         junk.update([fact.conversation for fact in batch if fact.is_junk])
         if counts_incoming:
             add_questions(period.select_questions(batch))
@@ -283,7 +291,7 @@ def _find_open_hours(
 
 def read_groups(database: Database, period: Period, by: Grouping) -> list[Summary]:
     tallies = GroupTallies(by)
-    for batch in facts.read(database, period, by=by):
+    for batch in facts.read(database, period, period.list_kinds(by_agent=by == "agent"), by):
         for measured in _measure(period.select_counted(batch, by)):
             tallies.add(measured)
     return tallies.summarize(database)

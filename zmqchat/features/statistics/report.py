@@ -29,6 +29,9 @@ class Figures(msgspec.Struct, rename="camel"):
     bad: int
     topics_closed: int
     usual_time_to_done_ms: int | None
+    bot_solved: int  # a bot's topics that the customer confirmed as solved
+    bot_unconfirmed: int  # those that ended without that, and without a person
+    bot_handed_over: int  # those that went to a person
     is_bot: bool  # a bot's row, which is not part of the total
 
 
@@ -126,6 +129,9 @@ def _rename(name: str, summary: Summary) -> Figures:
         bad=summary.bad,
         topics_closed=summary.topics_closed,
         usual_time_to_done_ms=summary.usual_time_to_done_ms,
+        bot_solved=summary.bot_solved,
+        bot_unconfirmed=summary.bot_unconfirmed,
+        bot_handed_over=summary.bot_handed_over,
         is_bot=summary.is_bot,
     )
 

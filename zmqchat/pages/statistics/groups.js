@@ -14,6 +14,7 @@ import { t } from "../ui/i18n.js";
 import { getTeamName, hasChoices, offerAgents } from "./filters.js";
 import { openOnClick } from "./listing.js";
 import {
+  BOT_TOPICS,
   CONVERSATIONS,
   describeRatings,
   formatMetric,
@@ -102,27 +103,31 @@ function show(table) {
   const headings = [GROUPINGS[by].heading, ...METRICS.map(({ name }) => name)].map((key) =>
     Object.assign(make("th", "", t(key)), { scope: "col" }),
   );
-  const body = make("tbody", "", ...rows.map((row) => makeRow(table, row)));
+  const body = make("tbody", "", ...rows.flatMap((row) => makeRows(table, row)));
   container.replaceChildren(make("table", "", make("thead", "", make("tr", "", ...headings)), body));
 }
 
 /**
+ * Make a group's row. A bot has a second one, which says what became of its topics.
  * @param {Table} table
  * @param {Summary} row
  */
-function makeRow({ report: { filters, total }, by }, row) {
+function makeRows({ report: { filters, total }, by }, row) {
   const { key, withinTarget, missedTarget } = row;
   const name = by === "agent" ? staffName(row.name) : row.name;
   const title = by === "team" ? getTeamName(key) : by === "channel" ? kindName(key) : name;
   const partName = key === "" ? t(GROUPINGS[by].none) : title;
   const isBot = row.isBot || total.isBot;
-  const cells = METRICS.map((metric) => {
+  /** @param {import("./metrics.js").Metric} metric */
+  const makeValue = (metric) => {
     const [{ figure }, text] = [metric, formatMetric(metric, row)];
     const selection = { figure, filters, part: { by, key }, partName, withinTarget, missedTarget, isBot };
-    const value = hasConversations(metric, row)
+    return hasConversations(metric, row)
       ? openOnClick(make("button", "", text), () => selection)
       : make("span", "plain", metric === SATISFACTION ? "" : text);
-    const cell = make("div", "figure", value);
+  };
+  const cells = METRICS.map((metric) => {
+    const cell = make("div", "figure", makeValue(metric));
     if (metric === CONVERSATIONS) cell.prepend(makeShare(row.isBot ? 0 : row.conversations, total.conversations));
     if (metric === SATISFACTION) {
       cell.append(" ", make("span", "basis", describeRatings(row, "metric.of_ratings")));
@@ -131,7 +136,11 @@ function makeRow({ report: { filters, total }, by }, row) {
   });
   const header = Object.assign(make("th", "", make("bdi", "", partName)), { scope: "row" });
   if (row.isBot && !filters.agent) header.append(" ", make("span", "about", t("table.bot")));
-  return make("tr", "", header, ...cells);
+  const main = make("tr", "", header, ...cells);
+  if (!row.isBot) return [main];
+  const outcomes = BOT_TOPICS.map((metric) => make("div", "figure", t(metric.name), " ", makeValue(metric)));
+  const cell = Object.assign(make("td", "", make("div", "", ...outcomes)), { colSpan: cells.length + 1 });
+  return [main, make("tr", "bot-topics", cell)];
 }
 
 /**

@@ -86,6 +86,13 @@ export const TIME_TO_DONE = {
   isLowerBetter: true,
 };
 
+/** @type {Metric[]} */
+export const BOT_TOPICS = [
+  { figure: "bot_solved", name: "metric.bot_solved", getValue: (row) => row.botSolved, format: formatCount },
+  { figure: "bot_unconfirmed", name: "metric.bot_unconfirmed", getValue: (row) => row.botUnconfirmed, format: formatCount },
+  { figure: "bot_handed_over", name: "metric.bot_handed_over", getValue: (row) => row.botHandedOver, format: formatCount },
+];
+
 /** @type {Metric} */
 export const SATISFACTION = {
   figure: "ratings",
