@@ -160,3 +160,17 @@ for (const [need, expected] of [
     assert.deepEqual(spoken, [expected]);
   });
 }
+
+test("a customer hears that an answer is a bot's, and the way to a person", async (t) => {
+  const view = { agent: null, side: "bob", desk: "desk", names: { agentLabel: (name) => name } };
+  const answers = [
+    { ...makeMessage(1, "Mia", "Yes"), automatic: true },
+    makeMessage(2, "Al", "No"),
+  ];
+  announceRows(answers, "bob", view, () => true);
+  await pass(t, MOMENT_MS);
+  assert.deepEqual(spoken, [
+    "Mia · address.automatic: Yes – buttons.label: buttons.solved, buttons.person.",
+    "Al: No.",
+  ]);
+});

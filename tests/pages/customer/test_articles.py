@@ -1,5 +1,6 @@
 """Help articles in the customer's chat, while the shop is closed."""
 
+import subprocess
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -10,6 +11,7 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import open_page, shop_server
 from tests.support.cluster_processes import with_patience
+from tests.support.processes import ROOT, ZMQCHAT
 from zmqchat.features.replies import queries
 from zmqchat.features.self_service import feature
 from zmqchat.protocol.client_events import Role
@@ -156,3 +158,74 @@ def test_a_visitor_finds_an_article_without_writing(windows, shop):
     agent = shop.peer(windows, shop.hire("Anna"))
     agent.say("Can I help?", to=CustomerPage(page).identity["user"])
     expect(search).to_be_hidden()
+
+
+# Records each change of the automatic messages' visibility, however brief.
+WATCH_SHOWN = """() => {
+  window.shown = [];
+  for (const part of document.querySelectorAll("#offer, #follow-up"))
+    new MutationObserver(() => part.hidden || shown.push(part.id))
+      .observe(part, { attributeFilter: ["hidden"] });
+}"""
+
+
+def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
+    create = [*ZMQCHAT, "token", "create", "mia", "--display-name", "Mia"]
+    create += ["--config", str(shop.cluster.config_file)]
+    token = subprocess.run(create, cwd=ROOT, check=True, capture_output=True, text=True).stdout
+    page = windows.page(f"{shop.urls[0]}/?site=shop")
+    page.set_viewport_size({"width": 360, "height": 640})
+    visitor, offer, address = CustomerPage(page), page.locator("#offer"), page.locator("#address")
+    buttons = page.get_by_role("group", name="Choices").get_by_role("button")
+    expect(visitor.box).to_be_visible()
+    user = visitor.identity["user"]
+
+    def bot(path, **data):
+        headers = {"Authorization": f"Bearer {token.strip()}"}
+        response = page.request.post(f"{shop.urls[0]}/api/{path}", headers=headers, data=data)
+        expect(response).to_be_ok()
+
+    def ask_and_take(text):
+        visitor.say(text)
+        visitor.sees(text)
+        bot(f"conversations/{user}/case", act="take")
+
+    page.evaluate(WATCH_SHOWN)
+    ask_and_take(QUESTION)
+    bot("messages", receiver=user, msg="Within 30 days.", clientId="first")
+    expect(visitor.bubble("Within 30 days.").locator(".author")).to_have_text("Mia · Automatic")
+    expect(buttons).to_have_text(["That solved it", "Talk to a person"])
+    is_accessible(page)
+    ask_and_take("And can I return yarn that is cut?")
+    expect(buttons).to_have_text(["Talk to a person"])
+    assert page.evaluate("shown") == []
+
+    bot(f"conversations/{user}/case", act="give_back")
+    expect(offer).to_contain_text(TITLE)
+    expect(address).to_be_visible()
+    address.fill("zoe@exa")
+    bot(f"conversations/{user}/case", act="take")
+    expect(offer).to_be_hidden()
+    expect(address).to_be_focused()
+    expect(address).to_have_value("zoe@exa")
+    press(page, "No, thanks")
+
+    bot("messages", receiver=user, msg="Yes.", clientId="second", buttons=["Talk to a person"])
+    expect(buttons).to_have_text(["That solved it", "Talk to a person"])
+    press(page, "That solved it")
+    visitor.sees("That solved it")
+    expect(buttons).to_have_count(0)
+
+    ask_and_take("Do you ship to Peru?")
+    expect(buttons).to_have_count(0)
+    bot("messages", receiver=user, msg="I think so.", clientId="third")
+    expect(buttons).to_have_count(2)
+    bot(f"conversations/{user}/case", act="wait")
+    expect(page.locator("#follow-up")).to_contain_text("We're closed until")
+    expect(page.locator("#follow-up")).to_be_visible()
+    expect(buttons).to_have_count(0)
+
+    press(page, "Settings")
+    with page.expect_download() as saved:
+        press(page, "Download this conversation")
+    assert saved.value.path().read_text(encoding="utf-8").count("Mia · Automatic: ") == 3

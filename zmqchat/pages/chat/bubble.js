@@ -115,7 +115,7 @@ export function storedEntry(message, view) {
   const author = message.agent !== null && isAuthor(message, view) ? t("message.you") : authorName(message, view);
   const text = buttons ? withoutButtonLabels(message) : getCaption(message);
   const isNotice = message.interim && message.agent !== null; // so its customer may still wait
-  const remark = side === desk ? isNotice && view.noticeRemark : buttons && "address.automatic";
+  const remark = isNotice && view.noticeRemark;
   return {
     key: String(message.seq),
     author: remark ? `${author} · ${t(remark)}` : author,

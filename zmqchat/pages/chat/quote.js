@@ -51,10 +51,20 @@ export function isErased({ withdrawn, msg }) {
  * @param {Message} message
  * @param {QuoteView} view
  */
-export function authorName({ agent, sender }, { desk, side, names }) {
-  if (agent !== null) return names.agentLabel(agent);
-  if (sender === desk) return t("service.author");
-  return sender === side ? t("message.you") : names.get(sender);
+export function authorName(message, { desk, side, names }) {
+  const { agent, sender } = message;
+  if (agent === null && sender !== desk) return sender === side ? t("message.you") : names.get(sender);
+  const name = agent === null ? t("service.author") : names.agentLabel(agent);
+  return side === desk ? name : markAutomatic(name, message); // the desk's names say "(bot)"
+}
+
+/**
+ * Return an author's name for customers, with a mark if a bot wrote the message.
+ * @param {string} name
+ * @param {Message} message
+ */
+export function markAutomatic(name, { automatic }) {
+  return automatic ? `${name} · ${t("address.automatic")}` : name;
 }
 
 /**

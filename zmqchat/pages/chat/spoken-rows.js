@@ -12,6 +12,7 @@ import { truncate } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { countAbove } from "../ui/speech.js";
 import { getCaption } from "./attachment.js";
+import { listChoices } from "./buttons/choices.js";
 import { authorName, displayText, isAuthor } from "./quote.js";
 
 const MAX_ROWS = 5;
@@ -53,13 +54,14 @@ function describeMessage(message, view) {
     displayText({ ...message, msg: buttons ? withoutButtonLabels(message) : getCaption(message) }),
   );
   if (withdrawn) return `${author}: ${text}`;
-  const person = t("buttons.person");
-  const offersPerson = view.agent === null && !message.interim; // see bot-buttons.js
-  const choices = new Set(buttons && offersPerson ? [...buttons, person] : buttons);
+  const hasExits = Boolean(
+    view.side !== view.desk && message.automatic && !message.interim && !version,
+  );
+  const choices = listChoices(buttons ?? [], { solved: hasExits, person: hasExits });
   const parts = [
     text,
     file && `${t("files.one")}: ${file.name}`,
-    buttons && `${t("buttons.label")}: ${[...choices].join(", ")}`,
+    choices.length > 0 && `${t("buttons.label")}: ${choices.join(", ")}`,
     version && t("message.edited"),
   ];
   return `${author}: ${parts.filter(Boolean).join(" – ")}`;

@@ -7,6 +7,7 @@
 
 import { plainText } from "../chat/formatting/parse.js";
 import { bindAlertSwitches, claimAlert, playSound, showNotice, sound } from "../chat/notices.js";
+import { markAutomatic } from "../chat/quote.js";
 import { startAudio } from "../ui/browser/chime.js";
 import { watchClosings } from "../ui/browser/notifications.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
@@ -44,7 +45,8 @@ export class AnswerAlerts {
     if (parent !== window && sound.isOn) await startAudio();
     await new Promise((resolve) => setTimeout(resolve, BACKGROUND_DELAY_MS));
     if (isLooking()) return;
-    const content = { title: agent ?? t("service.name"), text: plainText(answer), seq };
+    const title = markAutomatic(agent ?? t("service.name"), answer);
+    const content = { title, text: plainText(answer), seq };
     playSound(id, CLAIM_MS);
     showNotice(id, CLAIM_MS, {
       ...content,

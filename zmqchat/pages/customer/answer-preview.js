@@ -21,6 +21,7 @@ import { t } from "../ui/i18n.js";
 import { loadProfile } from "./agent-profiles.js";
 import { site } from "./site-settings.js";
 import { plainText } from "../chat/formatting/parse.js";
+import { markAutomatic } from "../chat/quote.js";
 
 const MAX_CHARS = 200; // more than the card can show
 
@@ -73,7 +74,7 @@ function isNewer({ id, seq, version = 0 }, other) {
 async function toAnswer(message) {
   const { conversation, seq, agent } = message;
   const profile = await loadProfile(agent);
-  const author = profile?.firstName || site.name || t("service.author");
+  const author = markAutomatic(profile?.firstName || site.name || t("service.author"), message);
   const text = [...plainText(message).replace(/\s+/g, " ")].slice(0, MAX_CHARS).join("");
   return {
     id: `${conversation}/${seq}`,

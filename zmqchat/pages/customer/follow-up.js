@@ -3,8 +3,8 @@
  * arrive, and asks for an e-mail address if the answer can be e-mailed. It also asks if e-mail is
  * not set up, since an agent can write from a mail program, but then promises nothing.
  *
- * It appears at once while no agent is available, and otherwise after `PATIENCE_MS`. It is not
- * stored, and the next answer removes it.
+ * It appears at once while no agent is available, and otherwise after `PATIENCE_MS`, but never
+ * while a bot is working. It is not stored, and the next answer removes it.
  *
  * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {import("./contact-form.js").Contact} Contact
@@ -27,7 +27,6 @@ import { isPageVisible } from "../ui/browser/visibility.js";
 
 const PATIENCE_MS = 120_000;
 const TYPING_DELAY_MS = 15_000; // an agent is typing, so the answer is near
-const HANDOVER_MS = 3000; // a bot may pass the customer on after its message
 const LIVE_MS = 10_000; // an answer that arrives later may have been e-mailed
 const FOCUS_DELAY_MS = 1000; // lets the customer begin another message
 const DECLINED_MS = 24 * 3600_000; // how long "No, thanks" applies
@@ -58,7 +57,8 @@ export class FollowUp {
   /** @type {Message[]} the customer's messages since the last answer */
   #unanswered = [];
   #newestSeq = 0;
-  #wasAway = false;
+  #isMissed = false; // whether the newest message did not arrive live
+  #scheduledFor = ""; // the availability and the turn
   #isShown = false;
   #isEditing = false; // whether the customer has opened the form
   #isJustSaved = false;
@@ -76,6 +76,7 @@ export class FollowUp {
    * @param {import("../net/api.js").Api} options.api
    * @param {import("../chat/chat.js").Chat} options.chat
    * @param {import("./availability.js").Availability} options.availability
+   * @param {import("./turn.js").Turn} options.turn
    * @param {import("./contact-form.js").ContactForm} options.contactForm
    * @param {import("./articles/offer.js").ArticleOffer} options.offer
    */
@@ -116,17 +117,16 @@ export class FollowUp {
 
   /** Call this before each render of the conversation. */
   update() {
-    const { chat, user, availability } = this.#options;
+    const { chat, user, availability, turn } = this.#options;
     const messages = chat.messages.filter(({ withdrawn, interim }) => !withdrawn && !interim);
     const newest = messages.at(-1);
     const isNew = (newest?.seq ?? 0) !== this.#newestSeq;
     const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
     this.#unanswered = messages.slice(answerIndex + 1);
-    const isMissed = newest && (this.#newestSeq === 0 || serverNow() - Date.parse(newest.createTime) > LIVE_MS);
+    const situation = [availability.isAway, turn.topic, turn.isBotWorking].join();
     if (isNew) this.#onNewest(newest);
-    if (isNew || availability.isAway !== this.#wasAway) this.#schedule();
-    if (isNew && isMissed && sendsMail && this.#unanswered.length === 0) this.#load(false);
-    this.#wasAway = availability.isAway;
+    if (isNew || situation !== this.#scheduledFor) this.#schedule();
+    this.#scheduledFor = situation;
     this.#render();
     queueMicrotask(() => this.#form.keepInView()); // after the conversation has scrolled
   }
@@ -160,6 +160,7 @@ export class FollowUp {
 
   /** @param {Message | undefined} message */
   #onNewest(message) {
+    this.#isMissed = !!message && (this.#newestSeq === 0 || serverNow() - Date.parse(message.createTime) > LIVE_MS);
     this.#newestSeq = message?.seq ?? 0;
     this.#isJustSaved = false;
     if (!message || this.#unanswered.length === 0) this.#setShown(false);
@@ -185,10 +186,13 @@ export class FollowUp {
   #schedule() {
     clearTimeout(this.#timer);
     this.#status.close();
+    if (this.#options.turn.isBotWorking) return;
     const { isAway } = this.#options.availability;
     const [first] = this.#unanswered;
     if (!first) {
-      if (isAway && this.#newestSeq > 0) this.#loadAfter(HANDOVER_MS);
+      // The customer waits even after an answer, if a bot has then handed over.
+      if (isAway && this.#newestSeq > 0) this.#load();
+      else if (this.#isMissed && sendsMail) this.#load(false);
     } else if (isAway || this.#isShown) {
       this.#load();
     } else {
@@ -281,7 +285,7 @@ export class FollowUp {
   }
 
   #render() {
-    const { availability, contactForm } = this.#options;
+    const { availability, contactForm, turn } = this.#options;
     const [email, { unsubscribed }] = [this.#usableEmail, this.#contact];
     const hadFocus = this.#root.contains(document.activeElement);
     const isDeclined = Date.now() < Number(browserStorage.get(DECLINED_KEY)) + DECLINED_MS;
@@ -293,6 +297,8 @@ export class FollowUp {
     const isThanked = isPromised && this.#isJustSaved && isFree;
     // Beside "Not sent yet", promise nothing. Only the question for the address stays.
     const isStalled = this.#options.chat.unsent.some(({ isOverdue }) => isOverdue);
+    const isInUse = hadFocus || this.#isEditing || this.#form.hasInput;
+    const isHeld = turn.isBotWorking && !isInUse;
 
     const texts = this.#isMailOff ? TEXTS_WITHOUT_MAIL : TEXTS_WITH_MAIL;
     const sentences = this.#needsAnswer && !isStalled ? [availability.describeWait()] : [];
@@ -307,7 +313,7 @@ export class FollowUp {
     setText(byId("address-skip", HTMLElement), t(email ? "message.cancel" : "contact.skip"));
     byId("address-card", HTMLElement).classList.toggle("promised", isPromised);
     const parts = {
-      "follow-up": this.#isShown && (isAsking || !isStalled),
+      "follow-up": this.#isShown && !isHeld && (isAsking || !isStalled),
       "address-card": hasCard,
       "address-hint": isFree && this.#mailWorks && unsubscribed,
       "address-change": isFree,
@@ -318,7 +324,7 @@ export class FollowUp {
     for (const [id, isShown] of Object.entries(parts)) byId(id, HTMLElement).hidden = !isShown;
     if (isAsking && !this.#form.isOpen && !this.#isEditing) this.#startAsking();
     this.#form.toggle(isAsking);
-    if (isAsking && this.#isFocusDue && !this.#options.offer.isOpen) this.#focusSoon();
+    if (isAsking && !isHeld && this.#isFocusDue && !this.#options.offer.isOpen) this.#focusSoon();
     if (hadFocus && !isAsking) this.#recoverFocus(isThanked);
   }
 

@@ -5,7 +5,7 @@
  * @typedef {import("../client/protocol.js").Message} Message
  */
 
-import { displayText } from "../chat/quote.js";
+import { displayText, markAutomatic } from "../chat/quote.js";
 import { make } from "../ui/dom.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
@@ -29,7 +29,7 @@ export async function downloadTranscript(api, { user, displayName }) {
   }
   const lines = messages.map((message) => {
     const { createTime, sender, agent, msg, file } = message;
-    const author = sender === user ? displayName : (agent ?? t("service.name"));
+    const author = sender === user ? displayName : markAutomatic(agent ?? t("service.name"), message);
     const text = displayText(message, true) + (file && file.name !== msg ? ` [${file.name}]` : "");
     return [formatTime(new Date(createTime)), `${author}: ${text}\n`].join("  ");
   });

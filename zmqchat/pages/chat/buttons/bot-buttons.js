@@ -1,8 +1,9 @@
 /**
- * Shows the customer a bot's buttons, and "Talk to a person", below the conversation.
+ * Shows the customer a bot's buttons, "That solved it" and "Talk to a person" below the conversation.
  */
 
 import { ButtonGroup } from "./button-group.js";
+import { listChoices } from "./choices.js";
 import { findOffer } from "../../client/buttons.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -10,22 +11,32 @@ import { t } from "../../ui/i18n.js";
 export class BotButtons {
   #group = new ButtonGroup("pills");
   #chat;
+  #turn;
 
-  /** @param {import("../chat.js").Chat} chat */
-  constructor(chat) {
+  /**
+   * @param {import("../chat.js").Chat} chat
+   * @param {import("../../customer/turn.js").Turn} turn
+   */
+  constructor(chat, turn) {
     this.#chat = chat;
+    this.#turn = turn;
     byId("log", HTMLElement).append(this.#group.element);
   }
 
   /** Call this before each render of the conversation. */
   update() {
     const chat = this.#chat;
-    const isReplying = chat.unsent.some(({ state }) => state !== "refused");
-    const offer = isReplying ? undefined : findOffer(chat.messages);
+    const replies = chat.unsent.filter(({ state }) => state !== "refused");
+    const exits = this.#turn.findExits(chat.messages);
+    const own = (replies.length === 0 && findOffer(chat.messages)?.buttons) || [];
+    const labels = listChoices(own, {
+      solved: exits.solved && replies.length === 0,
+      person: exits.person && !replies.some(({ wantsPerson }) => wantsPerson),
+    });
     const person = t("buttons.person");
-    const labels = offer?.buttons?.filter((label) => label.toLowerCase() !== person.toLowerCase()) ?? [];
-    const choices = labels.map((label) => ({ label, onPress: () => chat.sendChoice(label) }));
-    if (offer && !offer.interim) choices.push({ label: person, onPress: () => chat.sendChoice(person, true) });
+    const choices = labels
+      .filter((label) => label !== person || this.#turn.topic !== "person")
+      .map((label) => ({ label, onPress: () => chat.sendChoice(label, label === person || undefined) }));
     this.#group.show(choices, t("buttons.label"));
   }
 }

@@ -12,6 +12,7 @@ import { withoutButtonLabels } from "../buttons.js";
  * @property {string | null} clientId For the customer's messages, the result of `send`.
  * @property {string} msg The text. For a file without a caption, it is the file's name.
  * @property {string | null} agent The name of the agent or bot; null if the customer wrote it.
+ * @property {boolean} automatic Whether a bot wrote it. Tell the customer so.
  * @property {string} createTime ISO 8601.
  * @property {Attachment | null} file
  * @property {number | null} replyTo The `seq` of the quoted message.
@@ -83,6 +84,7 @@ export function toPublicMessage(message) {
     clientId,
     msg: withoutButtonLabels(message),
     agent: sender === conversation ? null : (message.agent ?? sender),
+    automatic: message.automatic ?? false,
     createTime,
     file: message.file ?? null,
     replyTo: message.replyTo ?? null,

@@ -1,6 +1,6 @@
 /**
- * The automatic message that offers articles while no agent is available. It stands above the question
- * for an address, and is no answer: the customer waits until they say that an article helped.
+ * The automatic message that offers articles while no agent is available and no bot is working. It stands
+ * above the question for an address, and is no answer: the customer waits until they say that an article helped.
  */
 
 import { ButtonGroup } from "../../chat/buttons/button-group.js";
@@ -11,7 +11,6 @@ import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { toChoices } from "./help-dialog.js";
 
-const BOT_DELAY_MS = 500; // a bot may answer first
 const FINISHED_KEY = "zmqchat-offer-finished"; // the start of the wait that gets no more offers
 
 export class ArticleOffer {
@@ -26,13 +25,13 @@ export class ArticleOffer {
   #helpful = [];
   #questionsKey = ""; // identifies the unanswered messages and their texts
   #requestedKey = "";
-  #loadTimer = 0;
 
   /**
    * @param {object} options
    * @param {string} options.user
    * @param {import("../../chat/chat.js").Chat} options.chat
    * @param {import("../availability.js").Availability} options.availability
+   * @param {import("../turn.js").Turn} options.turn
    * @param {import("./requests.js").ArticleRequests} options.requests
    * @param {import("./help-dialog.js").HelpDialog} options.dialog
    * @param {() => void} options.onHelped
@@ -51,19 +50,20 @@ export class ArticleOffer {
 
   /** Call this before each render of the conversation. */
   update() {
-    const { chat, user, availability, requests } = this.#options;
+    const { chat, user, availability, turn, requests } = this.#options;
     if (requests.setup?.makesOffers === false) return;
     const messages = chat.messages.filter(({ withdrawn, interim }) => !withdrawn && !interim);
     const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
     const key = messages.slice(answerIndex + 1).map(({ seq, msg }) => `${seq} ${msg}`).join("\n");
     if (key !== this.#questionsKey) {
       [this.#questionsKey, this.#thanks] = [key, null];
-      clearTimeout(this.#loadTimer);
       if (!key || !availability.isAway) this.#offer = null;
     }
-    if (key && key !== this.#requestedKey && availability.isAway) {
+    if (turn.isBotWorking) {
+      [this.#offer, this.#requestedKey] = [null, ""];
+    } else if (key && key !== this.#requestedKey && availability.isAway) {
       this.#requestedKey = key;
-      this.#loadTimer = setTimeout(() => this.#load(key), requests.setup ? BOT_DELAY_MS : 0);
+      this.#load(key);
     }
     this.#render();
   }
@@ -71,7 +71,7 @@ export class ArticleOffer {
   /** @param {string} key */
   async #load(key) {
     const offer = await this.#options.requests.offer().catch(rethrowUnexpected);
-    if (key !== this.#questionsKey) return;
+    if (key !== this.#questionsKey || key !== this.#requestedKey) return;
     const isDue = offer && offer.articles.length > 0 && offer.waitingSince !== tabStorage.get(FINISHED_KEY);
     this.#offer = isDue ? offer : null;
     this.#options.chat.extraRowsChanged();
