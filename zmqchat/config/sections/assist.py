@@ -1,6 +1,6 @@
 """The ``assist`` section of nodes.yaml; see `schema`."""
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 from msgspec import Meta
@@ -28,13 +28,14 @@ _MODEL = ValueFormat(
 
 
 class AssistConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A language model for translations, drafts and summaries; see docs/owners/assist.md."""
+    """A language model that helps agents, and chooses first answers; see docs/owners/assist.md."""
 
     url: Annotated[
         str | None,
         _ENDPOINT,
         EDITABLE,
-        "Address of an OpenAI-compatible API. It receives customers' text when an agent asks.",
+        "Address of an OpenAI-compatible API. It receives customers' text when an agent asks, and"
+        " for first answers.",
     ] = None
     model: Annotated[str | None, _MODEL, EDITABLE, "Name of the model at that address."] = None
     secret_file: Annotated[
@@ -42,11 +43,18 @@ class AssistConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         FILE,
         "File containing the API key, if one is needed. The path is relative to nodes.yaml.",
     ] = None
+    first_answers: Annotated[
+        Literal["off", "when_away", "always"],
+        EDITABLE,
+        "When the chat answers with a passage of a published article, which the model chooses."
+        " when_away: while no agent is available. Unless off, customers' messages go to the model"
+        " without an agent's request.",
+    ] = "off"
     daily_limit: Annotated[
         int,
         Meta(ge=1, le=1_000_000),
         EDITABLE,
-        "Translations, drafts and summaries per day (UTC), for all agents together.",
+        "Translations, drafts, summaries and requests for first answers per day (UTC), in total.",
     ] = 1000
     timeout_s: Annotated[
         int,
