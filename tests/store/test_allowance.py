@@ -69,7 +69,7 @@ async def test_bot_that_cannot_reach_a_customer_leaves_them_waiting(db):
         assert (await send(store, answer)).duplicate
         assert "automatic_off" in (await send(store, replace(answer, client_id="b"))).text
         assert db.run("SELECT last_seq FROM conversation WHERE waiting_since > 0") == [(2,)]
-        scheduled = replace(answer, author="anna", agent="Anna")
+        scheduled = replace(answer, author="anna", agent="Anna", by_bot=False)
         assert (await send(store, scheduled)).message.seq == 3
 
 

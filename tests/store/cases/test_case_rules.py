@@ -50,4 +50,4 @@ def test_closing_without_need_for_an_answer_can_be_undone():
         assert closed.entry.reason == "no_answer_needed"
         reopened = decide(closed.case, events.Reopen(ANNA), NOW_MS + 2).case
         snoozes = {WaitMark(MarkKind.SNOOZE, NOW_MS - 5, NOW_MS, NOW_MS + 1)} if case.snooze else ()
-        assert reopened == replace(waiting, marks=frozenset(snoozes))
+        assert reopened == replace(waiting, marks=frozenset(snoozes), is_for_person=True)

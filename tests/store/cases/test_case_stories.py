@@ -115,11 +115,12 @@ class StoryPlayer:
         await self._say(draft(self.name, "It has arrived.", agent="ben"))
 
     async def _bot(self):
-        await self._say(draft(self.name, "See our FAQ.", agent="faq"))
+        answer = draft(self.name, "See our FAQ.", agent="faq")
+        await self._say(msgspec.structs.replace(answer, assigns_case=False, by_bot=True))
 
     async def _notice(self):
         notice = draft(self.name, "It has shipped.", agent="faq")
-        await self._say(msgspec.structs.replace(notice, is_interim=True))
+        await self._say(msgspec.structs.replace(notice, is_interim=True, by_bot=True))
 
     async def _withdraw(self, step):
         await self.store.write(edits.change, self.name, *self.seqs[step], None)

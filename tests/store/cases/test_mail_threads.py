@@ -49,15 +49,15 @@ class Desk:
         self.now_ms += 1
         return await self.store.write(run)
 
-    async def mail(self, thread="", *, team=None, address=ADDRESS):
-        """Receive a mail that refers to no other; without ``thread``, in sender mode."""
+    async def mail(self, thread="", *, team=None, address=ADDRESS, first_seq=None):
+        """Receive a mail, by default in a new thread; without ``thread``, in sender mode."""
 
         def receive(transactions, now_ms):
             contact = addresses.Contact("email", CHANNEL, address, thread=thread)
             name = addresses.get_or_create(transactions, now_ms, contact)
             question = replace(draft(name, "Where is it?"), team=team)
             seq = self.store.append_in_transaction(now_ms, [question])[0].message.seq
-            route = ReplyRoute(CHANNEL, address, first_seq=seq, question_seqs=(seq,))
+            route = ReplyRoute(CHANNEL, address, first_seq=first_seq or seq, question_seqs=(seq,))
             routes.add(transactions.database, now_ms, name, seq, route)
             return name
 
@@ -111,6 +111,15 @@ async def test_conversation_waits_for_its_oldest_unanswered_thread(db):
         name, _, _ = [await desk.mail() for _ in range(3)]
         assert [await desk.answer(name, seq) for seq in (None, 3, 1, 2)] == [1, 1, 2, None]
         assert db.run("SELECT since, ended_at FROM ended_wait ORDER BY id") == [(1, 6), (2, 7)]
+
+
+async def test_a_bots_quote_answers_its_thread_unless_that_has_a_later_mail(db):
+    by_bot = {"author": "faq", "assigns_case": False, "by_bot": True}
+    async with open_desk(db) as desk:
+        name, _ = await desk.mail(), await desk.mail()
+        await desk.mail(first_seq=1)
+        assert [await desk.answer(name, seq, **by_bot) for seq in (1, 2, 3)] == [1, 1, None]
+        assert db.run("SELECT seq FROM message WHERE is_interim") == [(4,)]
 
 
 async def test_program_that_knows_no_threads_ends_the_wait_but_closes_nothing(db, monkeypatch):

@@ -10,7 +10,13 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_history, cases, topics, turn_rules
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import CustomerConfirmed
-from zmqchat.store.cases.thanks import is_question, is_thanks, is_thanks_mail, may_be_thanks
+from zmqchat.store.cases.thanks import (
+    is_grateful,
+    is_question,
+    is_thanks,
+    is_thanks_mail,
+    may_be_thanks,
+)
 from zmqchat.store.cases.wait_rules import MAX_LEAD_MS
 from zmqchat.store.db.dialects.base import Database, HeadRow
 from zmqchat.store.db.paging import batched
@@ -90,7 +96,7 @@ def _confirm(database: Database, head: HeadRow, drafts: Sequence[Draft]) -> bool
     def confirms(draft: Draft) -> bool:
         says_thanks = is_thanks_mail(draft.client_id) or is_thanks(draft.msg, names)
         return is_solved_label(draft.msg) or (
-            says_thanks and not head.is_done and not is_question(text)
+            says_thanks and not head.is_done and not is_question(text) and is_grateful(draft.msg)
         )
 
     is_plain = not any(
@@ -100,9 +106,17 @@ def _confirm(database: Database, head: HeadRow, drafts: Sequence[Draft]) -> bool
 
 
 def _find_bots_answer(database: Database, row: int, customer: str) -> tuple[str, str, str] | None:
-    """Return the author, name and text of the newest answer, if it is a bot's and stands."""
-    message = MessageTable
-    stands = IS_BY_BOT & ~case_history.may_be_lost()
+    """Return the author, name and text of the newest answer, if it is a bot's and stands.
+
+    A greeting before the customer's first question is no answer.
+    """
+    message, question = MessageTable, MessageTable.alias()
+    questions = question.select(question.id).where(
+        question.conversation == row,
+        question.seq < message.seq,
+        case_history.is_question_by(customer, question),
+    )
+    stands = IS_BY_BOT & ~case_history.may_be_lost() & fn.EXISTS(questions)
     query = message.select(stands, message.author, message.agent, message.msg)
     query = query.where(message.conversation == row, case_history.is_answer(customer))
     rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(1))

@@ -15,6 +15,7 @@ from zmqchat.protocol.signs import fold_signs
 
 MAX_THANKS_CHARS = 120
 MAX_NAME_TOKENS = 6
+_MAX_MAIL_CHARS = 500  # the subject, the greeting and the thanks, without much of a signature
 # Ends the client id of an e-mail in which only a thank-you is new. Its text does not show that,
 # since it takes the sender's earlier mails to recognise a signature.
 THANKS_SUFFIX = ":thanks"
@@ -37,6 +38,19 @@ def is_thanks(text: str, names: str = "") -> bool:
     """
     unknown = _unknown_words(text)
     return unknown is not None and unknown <= set(_tokenize(names))
+
+
+def is_grateful(text: str) -> bool:
+    """Whether a message that needs no answer says thanks, and does not merely leave or decline.
+
+    >>> is_grateful("Thanks, bye"), is_grateful("Bye"), is_grateful("No, thanks")
+    (True, False, False)
+    """
+    words = f" {' '.join(_tokenize(text[:_MAX_MAIL_CHARS]))} "
+    has_thanks, declines = (
+        any(phrase in words for phrase in _list_spaced(kind)) for kind in ("closing", "declining")
+    )
+    return has_thanks and not declines
 
 
 def is_thanks_mail(client_id: str | None) -> bool:
@@ -109,10 +123,15 @@ def _tokenize(text: str) -> Phrase:
 def _load_phrases() -> dict[Phrase, bool]:
     """Map every known phrase to whether it ends a conversation."""
     return {
-        _tokenize(phrase): kind == "closing"
-        for kind in ("neutral", "closing")
+        _tokenize(phrase): kind != "neutral"
+        for kind in ("neutral", "closing", "parting", "declining")
         for phrase in list_phrases(kind)
     }
+
+
+@functools.cache
+def _list_spaced(kind: str) -> list[str]:
+    return [f" {' '.join(_tokenize(phrase))} " for phrase in list_phrases(kind)]
 
 
 @functools.cache

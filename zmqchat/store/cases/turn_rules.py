@@ -35,6 +35,11 @@ def is_for_person(case: CaseState) -> bool:
     return not case.is_done and (case.is_for_person or has_asked)
 
 
+def talks_over_person(case: CaseState, seen_seq: int) -> bool:
+    """An agent may also have answered and closed the topic while the bot was thinking."""
+    return is_for_person(case) or (case.is_for_person and seen_seq < case.last_seq)
+
+
 def is_working(bot_until: int | None, now_ms: int) -> bool:
     """A time that no take can reach is from before the clock was set back."""
     return bot_until is not None and now_ms < bot_until <= now_ms + TAKE_MS + waits.MAX_LEAD_MS
@@ -57,9 +62,12 @@ def follow(before: CaseState, after: CaseState, event: events.Event, now_ms: int
         after = _follow_question(before, after, event, now_ms)
     elif _involves_person(before, after, event):
         after = _to_person(before, after)
-    if after.bot_until is not None and (after.waiting_since is None or is_for_person(after)):
+    if after.bot_until is None:
+        return after
+    if after.waiting_since is None or is_for_person(after):
         return _end_work(after)
-    return after
+    limit = after.waiting_since + MAX_WORK_MS  # the event may have resumed an earlier wait
+    return after if after.bot_until <= limit else replace(after, bot_until=limit)
 
 
 def _follow_question(
@@ -129,7 +137,7 @@ def decide_for_bot(case: CaseState, action: events.Action, now_ms: int) -> Chang
             return _hand_over(case, action, now_ms)
         case events.Snooze() if is_for_person(case):
             raise persons_topic_error()
-        case events.Close() | events.BlockSpam() if is_for_person(case):
+        case events.Close() | events.Block() | events.BlockSpam() if is_for_person(case):
             if case.waiting_since is not None or case.snooze is not None:
                 raise persons_topic_error()
     return None

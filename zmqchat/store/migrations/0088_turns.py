@@ -12,12 +12,12 @@ _COLUMNS = {
     "bot_until": "BIGINT",
 }
 _IS_PERSON = (
-    "{0}.author NOT IN (conversation.customer, '') AND NOT EXISTS"
-    " (SELECT 1 FROM user u WHERE u.name = {0}.author AND (u.is_bot OR u.role = 'bot'))"
+    "{0} NOT IN (conversation.customer, '') AND NOT EXISTS"
+    " (SELECT 1 FROM user u WHERE u.name = {0} AND (u.is_bot OR u.role = 'bot'))"
 )
 _ANSWERS = (
     "FROM message m WHERE m.conversation_id = conversation.id AND NOT m.is_interim AND "
-    + _IS_PERSON.format("m")
+    + _IS_PERSON.format("m.author")
 )
 _CLOSINGS = (
     "FROM case_entry c WHERE c.conversation_id = conversation.id"
@@ -39,8 +39,10 @@ _SET_TURN = (
     " OR EXISTS (SELECT 1 FROM case_entry e WHERE e.conversation_id = conversation.id"
     f" AND e.id + 0 > COALESCE((SELECT MAX(c.id + 0) {_CLOSINGS}), 0) AND e.author != ''"
     " AND (COALESCE(e.kind, '') = 'wait' OR (COALESCE(e.kind, '') IN ('take', 'give', 'reopen')"
-    f" OR e.reason = 'snoozed') AND {_IS_PERSON.format('e')}))"
-    " OR person_asked_at > 0 AND snoozed_at IS NOT NULL)"
+    f" OR e.reason = 'snoozed') AND {_IS_PERSON.format('e.author')}"
+    f" OR COALESCE(e.kind, '') = 'give' AND {_IS_PERSON.format('e.given_to')}))"
+    # The customer has asked for a person, and has had no answer.
+    " OR person_asked_at > 0 AND (snoozed_at IS NOT NULL OR waiting_since <= person_asked_at))"
 )
 
 

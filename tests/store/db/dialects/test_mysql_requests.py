@@ -71,12 +71,31 @@ async def test_round_trips_of_what_a_person_waits_for(relay, db):
     }
 
 
+async def test_bots_cost_a_message_no_round_trip(relay, db):
+    question = draft("u1", "A tent?")
+    answer = replace(draft("u1", "Yes.", agent="faq"), assigns_case=False, by_bot=True)
+    async with through(relay, db) as store:
+        change_rules(store, bots_answer_until_ms=2**62, keep_done_on_thanks=True)
+        await store_draft(store, question)
+        for message in (
+            replace(answer, seen_seq=1, reply_to=1),
+            question,
+            replace(answer, reply_to=1),
+            replace(answer, seen_seq=3, client_id="a"),
+            replace(question, wants_person=True),
+            answer,
+            draft("u1", "Hi", agent="anna"),
+        ):
+            assert await count_requests(relay, store_draft(store, message)) == 2, message
+
+
 async def test_field_rules_cost_a_message_no_round_trip(relay, db):
     async def count(store, name):
         signed = {"proven": CustomerAttributes(fields={"Plan": "Pro"})}
         first = await count_requests(relay, store_draft(store, draft(name, "Hello")))
         await store.write(customer_profile.update, name, signed)
-        await store_draft(store, replace(draft(name, "Hi", agent="bot"), assigns_case=False))
+        answer = replace(draft(name, "Hi", agent="bot"), assigns_case=False, by_bot=True)
+        await store_draft(store, answer)
         second = await count_requests(relay, store_draft(store, draft(name, "A tent?")))
         await store.write(cases.act, name, Close(ANNA))
         return first, second, await count_requests(relay, store_draft(store, draft(name, "Pegs?")))
