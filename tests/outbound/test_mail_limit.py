@@ -4,10 +4,11 @@ import asyncio
 import contextlib
 
 import pytest
+from msgspec.structs import replace
 
 from tests.features.privacy.persons import erase
 from tests.outbound.mailing import AFTER_MS, mail_settings, mailer, read_backlog
-from tests.outbound.smtp_server import SmtpServer
+from tests.outbound.smtp_server import SmtpServer, text_of
 from tests.store.stores import change_rules, draft, opened, store_draft
 from tests.web.one_node import one_node
 from zmqchat.features.email.answers import sent_mails
@@ -47,7 +48,8 @@ class Shop:
         await store_draft(self.store, draft(customer, "Where is it?"))
         await self.store.write(customer_profile.update, customer, {"email": address})
         for author in authors:
-            await store_draft(self.store, draft(customer, "Soon", agent=author))
+            answer = draft(customer, "Soon", agent=author)
+            await store_draft(self.store, replace(answer, by_bot=author == "helper"))
 
     async def send(self, customer):
         backlog = await read_backlog(self.node, customer)
@@ -190,3 +192,20 @@ async def test_a_count_from_the_future_is_pulled_back(db):
         await admit(store, 1)
         await store.write(shift, 365 * DAY_MS)
         assert sum([await store.write(stored_times.repair, one) for one in stored_times.CORE]) == 1
+
+
+async def test_a_bots_answer_offers_a_person_until_the_topic_is_one(tmp_path, smtp):
+    async with open_shop(tmp_path, smtp) as shop:
+        assert await shop.mail("v-1", "helper") == "sent"
+        await shop.chat("v-2", "helper", address="ann@home.example")
+        request = replace(draft("v-2", "Talk to a person"), wants_person=True)
+        await store_draft(shop.store, request)
+        await store_draft(shop.store, replace(draft("v-2", "Interim", agent="helper"), by_bot=True))
+        await shop.send("v-2")
+        first, second = map(text_of, smtp.mails)
+        assert first.startswith("[Automatic]\n\nSoon")
+        assert "Talk to a person: " in first
+        assert second.startswith("[Automatic]")
+        assert "Interim" in second
+        assert "Talk to a person" not in second
+        assert "many customers" not in second

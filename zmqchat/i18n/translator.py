@@ -33,6 +33,7 @@ class Translator:
         self.language = choose_language(tags, self._catalogue)
         self.direction = languages()[self.language].direction
         self._built_in = {
+            **read_catalogue(self.language, "common"),
             **read_catalogue(self.language, "mail"),
             **read_catalogue(self.language, self._catalogue),
         }

@@ -87,6 +87,7 @@ def test_every_entry_has_a_text():
         *cases.HoldReason,
         *cases.ArticleReason,
         *cases.VisitorReason,
+        *cases.BotReason,
     )
     used = {
         "entry." + entry_key_suffix(cases.Entry(1, kind, "", "", to, "", LATE, team, reason))
@@ -105,3 +106,10 @@ def test_imported_entry_stays_in_its_topic():
     text = TranscriptDocument(transcript, "en", ZoneInfo("UTC"), {}, {}).to_text(page).decode()
     quoted = [line for line in text.splitlines() if line.startswith(">")]
     assert quoted == ["> first", "> first note", "> second"]
+
+
+def test_a_bots_message_is_marked():
+    messages = [message(2, "Mia", "Hi", EARLY, automatic=True), message(3, "Ann", "Ho", LATE)]
+    page = TranscriptPage(messages, {})
+    assert b"#2 Mia (support) [Automatic]\n" in document().to_text(page)
+    assert b"".join(document("de").to_html(page, ())).count(b"[Automatisch]") == 1

@@ -13,6 +13,7 @@ from tornado.template import Loader
 from zmqchat.features.export.transcripts import Transcript, TranscriptPage
 from zmqchat.i18n.catalogues import CustomPhrases
 from zmqchat.i18n.translator import StaffTranslator, Translator
+from zmqchat.outbound.bot_marks import make_marks
 from zmqchat.protocol.cases import AssignmentReason, Entry
 from zmqchat.protocol.client_events import EarlierText, File, Message
 from zmqchat.protocol.formatted_text import plain_text
@@ -127,6 +128,8 @@ class TranscriptDocument:
             kind, title = "desk", t("transcript.agent", seq=seq, name=message.agent)
         else:
             kind, title = "desk", t("transcript.desk", seq=seq)
+        if message.automatic:
+            title += f" {make_marks(t).mark}"
         passages = [*self._content_passages(message), *self._edit_passages(message, earlier)]
         return DocumentItem(
             kind, self._format_time(message.create_time), title, passages, message.file

@@ -76,6 +76,8 @@ def _message_record(database: Database, row: MessageRow) -> Record:
         record["buttons"] = list(message.buttons)
     if message.wants_person:
         record["wantsPerson"] = True
+    if message.automatic:
+        record["automatic"] = True
     if message.generated:
         record["generated"] = True
     if message.version:

@@ -15,7 +15,7 @@ from zmqchat.features.wechat import notices
 from zmqchat.features.wechat.calls import WeComCall, WeComReply, is_file, json_call, perform
 from zmqchat.features.wechat.failures import REPEATED_MESSAGE_ID, STALE_NOTICE_TOKEN
 from zmqchat.features.wechat.incoming import read_update, sender_of
-from zmqchat.features.wechat.outgoing import CAPABILITIES, media_kind, to_request
+from zmqchat.features.wechat.outgoing import CAPABILITIES, fits_menu, media_kind, to_request
 from zmqchat.outbound.http import Payload, Upload
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.delivery import FailureReason
@@ -117,6 +117,9 @@ class WeChatMessenger(Messenger):
             name = file.name + name.removeprefix(file.reference)
         content_type = response.headers.get("content-type", "")
         return OutsideFile(file.reference, name, content_type, len(response.body), response.body)
+
+    def shows_buttons(self, part: AnswerPart, /) -> bool:
+        return fits_menu(part)
 
     async def upload(self, file: PartFile, /) -> str:
         form = Payload(Upload({}, "media", file.name, file.content_type, file.content), {})

@@ -37,13 +37,13 @@ def to_request(part: AnswerPart, account_id: str) -> dict[str, object]:
 def _content(part: AnswerPart) -> tuple[str, object]:
     if part.file:
         return media_kind(part.file), {"media_id": part.upload_id}
-    if part.buttons and _fits_menu(part):
+    if part.buttons and fits_menu(part):
         clicks = ({"id": str(index), "content": one} for index, one in enumerate(part.buttons, 1))
         items = [{"type": "click", "click": click} for click in clicks]
         return "msgmenu", {"head_content": part.text, "list": items}
     return "text", {"content": with_labels(part.text, part.buttons)}
 
 
-def _fits_menu(part: AnswerPart) -> bool:
+def fits_menu(part: AnswerPart) -> bool:
     longest_label = max(len(label.encode()) for label in part.buttons)
     return longest_label <= _MAX_LABEL_BYTES and len(part.text.encode()) <= _MAX_MENU_TEXT_BYTES

@@ -28,6 +28,7 @@ from zmqchat.features.whatsapp.incoming import group_by_number, read_updates
 from zmqchat.features.whatsapp.outgoing import (
     CAPABILITIES,
     MAX_PICTURE_BYTES,
+    fits_buttons,
     to_request,
     to_template_request,
 )
@@ -137,6 +138,9 @@ class WhatsAppMessenger(Messenger):
         if response.is_truncated:
             raise too_large
         return msgspec.structs.replace(file, content=response.body, size=len(response.body))
+
+    def shows_buttons(self, part: AnswerPart, /) -> bool:
+        return fits_buttons(part)
 
     async def upload(self, file: PartFile, /) -> str:
         if file.content_type.startswith("image/") and len(file.content) > MAX_PICTURE_BYTES:

@@ -59,13 +59,18 @@ def _file_content(part: AnswerPart, file: PartFile) -> tuple[str, object]:
     return "document", {**content, "filename": file.name}
 
 
+def fits_buttons(part: AnswerPart) -> bool:
+    text = _render(part, _MAX_TEXT_WITH_BUTTONS)
+    longest_label = max(map(_length, part.buttons))
+    return longest_label <= _MAX_LABEL_CHARS and 0 < _length(text) <= _MAX_TEXT_WITH_BUTTONS
+
+
 def _text_content(part: AnswerPart) -> tuple[str, object]:
-    if part.buttons and max(map(_length, part.buttons)) <= _MAX_LABEL_CHARS:
+    if part.buttons and fits_buttons(part):
         text = _render(part, _MAX_TEXT_WITH_BUTTONS)
-        if 0 < _length(text) <= _MAX_TEXT_WITH_BUTTONS:
-            replies = ({"id": str(index), "title": one} for index, one in enumerate(part.buttons))
-            action = {"buttons": [{"type": "reply", "reply": reply} for reply in replies]}
-            return "interactive", {"type": "button", "body": {"text": text}, "action": action}
+        replies = ({"id": str(index), "title": one} for index, one in enumerate(part.buttons))
+        action = {"buttons": [{"type": "reply", "reply": reply} for reply in replies]}
+        return "interactive", {"type": "button", "body": {"text": text}, "action": action}
     return "text", {"body": _render(part, CAPABILITIES.max_text, part.buttons)}
 
 

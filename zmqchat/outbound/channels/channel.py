@@ -84,7 +84,7 @@ class Channel(Protocol):
 class EditingChannel(Protocol):
     """A `Channel` that also follows edits and withdrawals."""
 
-    def check_edit(self, old: Message, new: Message, age_ms: int) -> str:
+    def check_edit(self, database: Database, old: Message, new: Message, age_ms: int) -> str:
         """Return why it cannot follow a change, or "". This runs in a database thread."""
 
     async def send_edit(self, message: Message, check: Callable[[], None]) -> HandoverResult:

@@ -18,6 +18,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.i18n.translator import Translator
+from zmqchat.outbound.bot_marks import make_marks, offers_person
 from zmqchat.outbound.mail.links import link_urls
 from zmqchat.outbound.mail.outgoing_mail import PIECE_BYTES, OutgoingMail
 from zmqchat.outbound.mail.signature import count_repeated_lines
@@ -106,6 +107,7 @@ class AnswerContent(NamedTuple):
     rating_link: str = ""  # for the thumbs of a reply
     rating_translator: Translator | None = None  # if their language is not that of the mail
     notices: MailedNotices | None = None
+    is_for_person: bool = False  # a person has got the topic since a bot's answer
 
     @property
     def has_only_notices(self) -> bool:
@@ -236,9 +238,11 @@ class _Writer:
         content, t = self._content, self._t
         if content.written is not None:
             texts = [self._text(one) for one in content.written if self._caption(one)]
+            yield from self._mark(content.answers[0])
             yield from texts
             if content.signs:
                 yield from self._sign_below(texts[-1].text if texts else "")
+            yield from self._offer_person()
             if content.rating_link:
                 yield self._thumbs(content.rating_link)
             if content.quote:
@@ -249,10 +253,12 @@ class _Writer:
             yield _paragraph([self._line(t("answer_mail.intro"))])
         groups = [list(group) for _, group in itertools.groupby(content.answers, _signer)]
         for group in groups:
+            yield from self._mark(group[0])
             for answer in group:
                 yield from self._answer(answer)
-            agent, is_edited = _signer(group[0])
+            agent, is_edited, _ = _signer(group[0])
             yield self.sign(agent, is_edited=is_edited, is_last=group is groups[-1])
+        yield from self._offer_person()
         if content.rating_link:
             yield self._thumbs(content.rating_link)
         if self._links is None:
@@ -264,6 +270,22 @@ class _Writer:
         if content.is_verified and content.questions:
             text = "\n".join(_truncate(question.msg) for question in content.questions)
             yield self._quote(QuotedText(t("answer_mail.question"), text))
+
+    def _mark(self, answer: Message) -> Iterator[_Block]:
+        if answer.automatic:
+            yield _paragraph([self._line(make_marks(self._t).mark)], _SMALL_STYLE)
+
+    def _offer_person(self) -> Iterator[_Block]:
+        """If replies are not read, link to the chat, which has the button."""
+        content = self._content
+        answers = [one for one in content.answers if not one.interim]
+        if content.is_for_person or not (answers and offers_person(answers[-1])):
+            return
+        marks = make_marks(self._t)
+        if self._links and not content.reads_replies:
+            yield _paragraph([self._link(marks.person_label, self._links.open)])
+        else:
+            yield _paragraph([self._line(marks.person_hint)])
 
     def _text(self, answer: Message) -> _Block:
         return _linked_paragraph(self._caption(answer), formatted=answer.formatted)
@@ -388,8 +410,8 @@ def _paragraph(lines: Sequence[_Block], style: str = "") -> _Block:
     return _Block(text, _BLOCK.format(style=style, markup=markup))
 
 
-def _signer(answer: Message) -> tuple[str | None, bool]:
-    return answer.agent, bool(answer.version)
+def _signer(answer: Message) -> tuple[str | None, bool, bool]:
+    return answer.agent, bool(answer.version), answer.automatic
 
 
 def _truncate(text: str) -> str:

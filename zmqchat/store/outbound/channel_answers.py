@@ -60,7 +60,7 @@ NEW_CHANNEL_MS = 5000  # by then, a node that has a new channel also holds its l
 # A channel's own writes, in a transaction that has locked the conversation. It may run twice.
 ChannelStep = Callable[[Database], None]
 # Receives an answer before and after an edit, and its age in ms. Returns an obstacle, or "".
-EditCheck = Callable[[Message, Message, int], str]
+EditCheck = Callable[[Database, Message, Message, int], str]
 CANNOT_EDIT = "the answer went to a channel that cannot change it"
 
 
@@ -159,7 +159,8 @@ class ChannelRouter:
         database, is_answer = self._database, MessageTable.id == old.id
         for answer in _find_routed(database, old.conversation, is_answer):
             check, age_ms = self.edit_checks.get(answer.channel), now_ms - old.create_time
-            obstacle = check(old.to_message(), new.to_message(), age_ms) if check else CANNOT_EDIT
+            before, after = old.to_message(), new.to_message()
+            obstacle = check(database, before, after, age_ms) if check else CANNOT_EDIT
             failed = MessageTable.select().where(is_answer, case_history.has_failed())
             if obstacle and not failed.exists(database):  # a failed answer has not arrived
                 raise Refused(ErrorCode.NOT_EDITABLE, obstacle)

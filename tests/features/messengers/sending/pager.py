@@ -18,6 +18,7 @@ from zmqchat.features.messengers.interface.shared import SharedValues
 from zmqchat.features.messengers.interface.updates import StatusUpdate
 from zmqchat.features.messengers.sending import statuses
 from zmqchat.features.messengers.sending.channel import MessengerChannel
+from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.channels.channel import ChannelKind
 from zmqchat.outbound.channels.channels import Channels
 from zmqchat.outbound.event_sender import Backlog, EventReader
@@ -142,9 +143,11 @@ class SteppedTalk(Talk):
 
     def __init__(self, store, pager, now_ms):
         super().__init__(store)
-        self.now_ms = now_ms
+        self.now_ms, self.language = now_ms, "en"
         context = SenderContext(store, "n1", lambda: now_ms[0])
-        self.channel = MessengerChannel(context, pager, lambda name: name)
+        self.channel = MessengerChannel(
+            context, pager, lambda name: name, lambda *_: Translator(self.language)
+        )
         self.channels = Channels(context, lambda *_: None, lambda: None)
         self.channels.add_kind(ChannelKind("pager", lambda: {CHANNEL: self.channel}, None))
         self.channels.update([])

@@ -48,6 +48,10 @@ class Messenger(abc.ABC):
     def capabilities(self) -> Capabilities:
         """What it can do with answers. Parts are made to fit."""
 
+    def shows_buttons(self, _part: AnswerPart, /) -> bool:
+        """Whether this part's buttons are within any limits besides their number."""
+        return True
+
     @abc.abstractmethod
     async def check(self) -> CheckOutcome:
         """Test the settings without writing to a customer; raise `OutageError` with the problem."""

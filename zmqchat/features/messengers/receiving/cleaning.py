@@ -1,7 +1,6 @@
 """Makes updates safe to store, whatever a service has sent."""
 
 import contextlib
-import functools
 import re
 
 from msgspec.structs import replace
@@ -19,9 +18,9 @@ from zmqchat.features.messengers.interface.updates import (
     Update,
 )
 from zmqchat.features.messengers.receiving.records import CleanUpdate, SourceAccount, Written
-from zmqchat.i18n.catalogues import choose_language, cleared_with_languages, read_catalogue
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.protocol.customer_profile import clean_email
+from zmqchat.protocol.labels import is_person_label
 from zmqchat.protocol.names import clean_name, is_blank, one_line
 from zmqchat.store.database import Store
 
@@ -74,18 +73,10 @@ def _clean_message(store: Store, source: SourceAccount, update: NewMessage, key:
         text,
         _clamp(update.sent_at_ms or 0) or None,
         update.quoted_id if is_valid_id(update.quoted_id) else "",
-        wants_person=text.casefold() in _list_person_labels(user.language),
+        wants_person=is_person_label(text),
         downloads=tuple(clean_file(store, file) for file in update.files[:MAX_FILES]),
         is_start=update.is_start,
     )
-
-
-@cleared_with_languages
-@functools.lru_cache(maxsize=256)
-def _list_person_labels(language: str) -> set[str]:
-    """Return "Talk to a person" in English and in a customer's language."""
-    tags = ("en", choose_language([language]))
-    return {str(read_catalogue(tag, "common")["buttons.person"]).casefold() for tag in tags}
 
 
 def _clean_change(store: Store, source: SourceAccount, update: ChangedMessage, key: str) -> Written:

@@ -12,7 +12,9 @@ from zmqchat.features.messengers.sending import corrections, departure, pieces
 from zmqchat.features.messengers.sending.calls import CONTINUE, MessengerCalls, retry_unknown
 from zmqchat.features.messengers.sending.corrections import Correction
 from zmqchat.features.messengers.sending.departure import Departure
-from zmqchat.features.messengers.sending.pieces import Piece
+from zmqchat.features.messengers.sending.pieces import BotLayout, Piece
+from zmqchat.i18n.translator import Translator
+from zmqchat.outbound.bot_marks import make_marks
 from zmqchat.outbound.channels.channel import Handover, HandoverResult
 from zmqchat.outbound.reporting import is_failing
 from zmqchat.outbound.sender import SenderContext
@@ -27,19 +29,24 @@ GATHER_MS = 2000
 
 
 class MessengerChannel:
-    """Sends the answers of one account. ``public_name`` returns an agent's public name."""
+    """Sends the answers of one account.
+
+    ``public_name`` returns an agent's public name, and ``read_translator`` a customer's language.
+    """
 
     def __init__(
         self,
         context: SenderContext,
         messenger: Messenger,
         public_name: Callable[[str | None], str | None],
+        read_translator: Callable[[Database, str], Translator],
     ) -> None:
         self.messenger = messenger
         self._store, self._now_ms = context.store, context.now_ms
         self._config = messenger.context.config
         self._service = ServiceId(ServiceKind.MESSENGER_OUT, self._config.id)
         self._public_name = public_name
+        self._read_translator = read_translator
         self._calls = MessengerCalls(messenger, self._store.health)
         self.gate = self._calls.gate
         self.name = messenger.context.name
@@ -75,8 +82,7 @@ class MessengerChannel:
         return await self._calls.in_turn(customer, send_within_budget, handover.priority)
 
     async def _send_next(self, handover: Handover) -> HandoverResult:
-        answers = handover.answers
-        plan = await self._store.read(departure.plan, answers, self.capabilities, self._now_ms())
+        plan = await self._store.read(self._plan, handover.answers)
         if isinstance(plan, HandoverResult):
             return plan
         if isinstance(part := await self._prepare(plan), HandoverResult):
@@ -90,6 +96,22 @@ class MessengerChannel:
         elif self.messenger.is_repeatable:
             result = retry_unknown(result)
         return result._replace(step=step)
+
+    def _plan(
+        self, database: Database, answers: Sequence[QueuedAnswer]
+    ) -> Departure | HandoverResult:
+        bot = self._read_layout(database, answers[0].message)
+        return departure.plan(database, answers, self.capabilities, self._now_ms(), bot)
+
+    def _read_layout(self, database: Database, message: Message) -> BotLayout | None:
+        if not message.automatic:
+            return None
+
+        def shows_buttons(piece: Piece) -> bool:
+            return self.messenger.shows_buttons(self._to_part("", "", piece, message))
+
+        t = self._read_translator(database, message.conversation)
+        return BotLayout(make_marks(t), shows_buttons)
 
     def _finish(
         self, plan: Departure, result: HandoverResult, outside_id: str, database: Database
@@ -132,14 +154,20 @@ class MessengerChannel:
             attached,
             buttons,
             author=author,
+            is_automatic=message.automatic,
             is_generated=message.generated,
         )
 
-    def check_edit(self, old: Message, new: Message, age_ms: int) -> str:
-        return pieces.check_edit(old, new, age_ms, self.capabilities)
+    def check_edit(self, database: Database, old: Message, new: Message, age_ms: int) -> str:
+        bot = self._read_layout(database, old)
+        return pieces.check_edit(old, new, age_ms, self.capabilities, bot)
+
+    def _find_correction(self, database: Database, message: Message) -> Correction | None:
+        bot = self._read_layout(database, message)
+        return corrections.find_next(database, message, self.capabilities, bot)
 
     async def send_edit(self, message: Message, check: Callable[[], None]) -> HandoverResult:
-        found = await self._store.read(corrections.find_next, message, self.capabilities)
+        found = await self._store.read(self._find_correction, message)
         if found is None:
             return HandoverResult(DeliveryState.SENT)
         correct = functools.partial(self._correct, message, found, check)

@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from zmqchat.features.messengers.sending import pieces, sent_parts
-from zmqchat.features.messengers.sending.pieces import Piece
+from zmqchat.features.messengers.sending.pieces import BotLayout, Piece
 from zmqchat.features.messengers.sending.sent_parts import SentPart
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.client_events import Message
@@ -22,11 +22,13 @@ class Correction(NamedTuple):
     total: int
 
 
-def find_next(database: Database, message: Message, can: Capabilities) -> Correction | None:
+def find_next(
+    database: Database, message: Message, can: Capabilities, bot: BotLayout | None
+) -> Correction | None:
     """Unconfirmed parts come last, since they may be impossible to change."""
     if (known := addresses.find_by_customer(database, message.conversation)) is None:
         return None
-    wanted = dict(enumerate(pieces.cut(message, can)))
+    wanted = dict(enumerate(pieces.cut(message, can, bot)))
     parts = sent_parts.read(database, message.conversation, message.seq)
     for part in sorted(parts, key=lambda part: not part.outside_id):
         piece = wanted.get(part.number)

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from zmqchat.features.messengers.sending import pieces, sent_parts
-from zmqchat.features.messengers.sending.pieces import Piece
+from zmqchat.features.messengers.sending.pieces import BotLayout, Piece
 from zmqchat.features.messengers.sending.sent_parts import SentPart
 from zmqchat.outbound.channels.channel import HandoverResult
 from zmqchat.outbound.results import ObsoleteError
@@ -107,12 +107,18 @@ class Departure(NamedTuple):
 
 
 def plan(
-    database: Database, answers: Sequence[QueuedAnswer], can: Capabilities, now_ms: int
+    database: Database,
+    answers: Sequence[QueuedAnswer],
+    can: Capabilities,
+    now_ms: int,
+    bot: BotLayout | None = None,
 ) -> Departure | HandoverResult:
     """Return the next part to send, or else the final result."""
     first, messages = answers[0], [answer.message for answer in answers]
     customer = first.message.conversation
-    wanted = [pieces.join(messages, can)] if messages[1:] else pieces.cut(first.message, can)
+    wanted = (
+        [pieces.join(messages, can, bot)] if messages[1:] else pieces.cut(messages[0], can, bot)
+    )
     stored = {part.number: part for part in sent_parts.read(database, customer, first.message.seq)}
     if reason := pieces.find_obstacle(wanted, can) or _find_failure(first, list(stored.values())):
         return HandoverResult(DeliveryState.FAILED, reason)

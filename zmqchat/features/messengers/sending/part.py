@@ -2,6 +2,7 @@
 
 import functools
 
+from zmqchat.config.site_hours import get_hours_site
 from zmqchat.features.messengers.accounts.registry import Messengers
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.features.messengers.sending import template_api
@@ -9,9 +10,11 @@ from zmqchat.features.messengers.sending.channel import MessengerChannel
 from zmqchat.features.messengers.sending.data import DATA
 from zmqchat.features.messengers.sending.late_edits import LateEditReporter
 from zmqchat.features.record import Feature
+from zmqchat.i18n.translator import ChatTranslator
 from zmqchat.outbound.channels.channel import ChannelKind
 from zmqchat.protocol.channels import SentAnswers
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages import customer_profile
 from zmqchat.web.rest.services import Services
 
 
@@ -19,6 +22,7 @@ class MessengerChannels:
     """Gives each account a channel, which keeps its pace until the account's settings change."""
 
     def __init__(self, services: Services) -> None:
+        self._services = services
         self._outbound = services.outbound
         self._messengers = services.component(Messengers)
         self._channels: dict[Messenger, MessengerChannel] = {}
@@ -41,7 +45,8 @@ class MessengerChannels:
     def _list_channels(self, kind: str) -> dict[str, MessengerChannel]:
         context, public_name = self._outbound.sender_context, self._outbound.mailer.public_name
         self._channels = {
-            one: self._channels.get(one) or MessengerChannel(context, one, public_name)
+            one: self._channels.get(one)
+            or MessengerChannel(context, one, public_name, self._read_translator)
             for one in self._list_accounts()
         }
         return {
@@ -49,6 +54,11 @@ class MessengerChannels:
             for one, channel in self._channels.items()
             if one.kind.name == kind
         }
+
+    def _read_translator(self, database: Database, customer: str) -> ChatTranslator:
+        config, visit = self._services.config, customer_profile.find(database, customer).visit
+        fallbacks = config.site_languages(get_hours_site(config, customer))
+        return ChatTranslator(visit.used_language, *fallbacks, custom=config.phrases)
 
     def _retry(self, account_id: str) -> None:
         if messenger := self._messengers.accounts.get(account_id):
