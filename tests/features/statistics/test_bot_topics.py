@@ -10,6 +10,7 @@ from tests.features.statistics.history import ms
 from tests.features.statistics.periods import assert_lists_match, list_all, make_period
 from tests.store.stores import change_rules, draft, opened, store_draft
 from zmqchat.features.statistics import export, overview, report
+from zmqchat.features.statistics.bot_topics import MAX_SHORT_MESSAGES
 from zmqchat.features.statistics.csv_format import CSV_FORMATS
 from zmqchat.features.statistics.export_table import ExportTable
 from zmqchat.features.statistics.listing import Selection
@@ -86,6 +87,7 @@ STORIES = {
     "ask robo pass-on": HANDED_OVER,
     "ask robo unanswered anna": HANDED_OVER,
     "ask robo thank robo": SOLVED,
+    "ask anna done thank robo anna": NONE,
     "ask anna done robo": NONE,
     "ask robo to-team": NONE,
     "ask robo to-otto": NONE,
@@ -151,6 +153,8 @@ async def test_outcomes(db, story):
         assert figures(row) == STORIES[story]
         if row:
             await assert_lists_match(store, period, row, "agent")
+        db.run(f"UPDATE conversation SET last_seq = last_seq + {MAX_SHORT_MESSAGES}")
+        assert figures(await read_bot(store, period)) == STORIES[story], "in a long conversation"
 
 
 async def test_the_page_the_api_and_the_file_agree(db):

@@ -12,6 +12,7 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import PHONE_WIDTH_PX, DeskPage, Windows
 from tests.support.browser.phones import PHONE
 from tests.support.browser.staff import Staff
+from tests.support.commands import run_command
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -143,6 +144,27 @@ def test_figures_open_their_conversations(windows, staff):
     is_accessible(page)
     staff.erase(kim.user)
     expect(page.get_by_role("dialog", name="0 conversations")).not_to_contain_text("Kim")
+
+
+def test_a_bots_row_says_what_it_did(windows, staff):
+    url = staff.urls[0]
+    created = run_command(staff.cluster, "token", "create", "mia", "--display-name", "Mia")
+    headers = {"Authorization": f"Bearer {re.search(r'(?m)^\S{30,}$', created)[0]}"}
+    lea = staff.hire("Lea", role=Role.ADMIN)
+    kim = windows.peers.customer(url, "Kim", "can I pay in shells?")
+    page = staff.page(windows, lea, "/numbers")
+    address = f"{url}/api/conversations/{kim.user}/case"
+    expect(page.request.post(address, headers=headers, data={"act": "wait"})).to_be_ok()
+    page.get_by_role("link", name="Over time").click()
+    row = page.locator(".bot-topics")
+    expect(row).to_have_text(
+        re.compile(r"Confirmed as solved 0\s*Ended without confirmation 0\s*Handed over 1")
+    )
+    row.get_by_role("button").click()
+    panel = page.get_by_role("dialog", name="1 handed over")
+    expect(panel.get_by_role("link")).to_contain_text(["can I pay in shells?"])
+    expect(panel).to_contain_text("asked for a person")
+    is_accessible(page)
 
 
 def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> None:

@@ -1,13 +1,16 @@
 """Finds how the topics went in which a bot answered or handed over.
 
-Each topic has queries of its own, whose bounds are constants. In a subquery or a join, MariaDB
-would read through the conversation's history for each topic.
+Short conversations are read many at once. In a long one, each topic has queries of its own, whose
+bounds are constants: in a subquery, MariaDB would read through the history for each topic.
 """
 
+import collections
 import enum
+import itertools
+from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple
 
-from peewee import JOIN, Select, fn
+from peewee import JOIN, SQL, Select, fn
 
 from zmqchat.protocol.cases import BotReason, CaseAction, ClosingReason, SnoozeReason
 from zmqchat.protocol.client_events import MAX_NUMBER, Role
@@ -15,15 +18,20 @@ from zmqchat.store.cases.case_history import is_answer, is_question_by
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.cases.wait_rules import earliest
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.slow_work import stop_if_abandoned
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
     MessageTable,
     TopicTable,
     UserTable,
+    fetch_rows,
 )
 
+MAX_SHORT_MESSAGES = 200
+_TOPICS_PER_QUERY = 400  # SQLite allows 500 terms in a union
 MOVED_ELSEWHERE = (ClosingReason.DUPLICATE, ClosingReason.CONTINUED, ClosingReason.REDIRECTED)
 _CLAIMS = (CaseAction.TAKE, CaseAction.REOPEN, CaseAction.WAIT, CaseAction.URGENT)  # by an agent
 
@@ -34,6 +42,27 @@ class BotOutcome(enum.Enum):
     SOLVED = enum.auto()  # the customer said so
     UNCONFIRMED = enum.auto()  # it ended without that, and without a person
     HANDED_OVER = enum.auto()
+
+
+class Act(NamedTuple):
+    """A bot's message or handover."""
+
+    conversation: int
+    customer: str
+    at: int
+
+
+class _Row(NamedTuple):
+    """A stored topic, with the case entry that closed it."""
+
+    started_at: int
+    first_seq: int
+    ended_at: int | None
+    entry: int | None
+    last_seq: int | None
+    reason: str | None
+    solved_by: str | None
+    is_done: bool  # its conversation, now
 
 
 class _Bounds(NamedTuple):
@@ -51,6 +80,10 @@ class _Topic(NamedTuple):
     ended_at: int | None = None
     reason: str | None = None  # of its closing
     solved_by: str | None = None
+
+    def is_running_at(self, later: Act) -> bool:
+        is_open = self.ended_at is None or later.at <= self.ended_at
+        return is_open and later.conversation == self.bounds.conversation
 
 
 def list_bots(database: Database) -> list[str]:
@@ -80,90 +113,146 @@ def _is_give(bots: list[str]) -> Any:
     return (fn.COALESCE(entry.kind, "") == str(CaseAction.ASSIGN)) & is_to_people
 
 
-class BotTopics:
-    """Counts each topic once per bot, at the time of the bot's first answer or handover in it."""
+def find_outcomes(
+    database: Database, bots: list[str], bot: str, acts: Collection[Act]
+) -> dict[Act, BotOutcome]:
+    """Of a bot's messages and handovers, return those that were the first in their topic.
 
-    def __init__(self, database: Database, bots: list[str]) -> None:
-        self._database, self._bots = database, bots
-        # By conversation and bot: the last topic, and the time at which it has yet to be counted.
-        self._latest: dict[tuple[int, str], tuple[_Topic, int | None]] = {}
+    A topic without an outcome is left out.
+    """
+    short = _read_short_conversations(database, {act.conversation for act in acts})
+    topics: dict[_Topic, set[Act]] = collections.defaultdict(set)
+    topic = None
+    for act in sorted(acts):
+        if topic is None or not topic.is_running_at(act):
+            stop_if_abandoned()
+            topic = _find_topic(database, act, short.get(act.conversation))
+        topics[topic].add(act)
+    in_short = [topic for topic in topics if topic.bounds.conversation in short]
+    courses = dict(_read_courses(database, bots, bot, in_short))
+    outcomes = {}
+    for topic, own in topics.items():
+        stop_if_abandoned()
+        conversation, customer, _ = next(iter(own))
+        scope, course = (bots, customer, *topic.bounds), courses.get(topic)
+        times = course[:2] if course else _select_first_acts(database, bot, *scope)[0]
+        if (first := Act(conversation, customer, earliest(*times) or 0)) not in own:
+            continue
+        if any(course[2:] if course else _select_persons(database, *scope)[0]):
+            outcomes[first] = BotOutcome.HANDED_OVER
+        elif topic.reason == ClosingReason.SOLVED and topic.solved_by == bot:
+            outcomes[first] = BotOutcome.SOLVED
+        elif topic.ended_at is not None and topic.reason not in MOVED_ELSEWHERE:
+            outcomes[first] = BotOutcome.UNCONFIRMED
+    return outcomes
 
-    def find_outcome(
-        self, conversation: int, customer: str, bot: str, at: int
-    ) -> BotOutcome | None:
-        """Call this for the bots' messages and handovers, oldest first.
 
-        Return None unless it is the first that counts in its topic, and that topic has an outcome.
-        """
-        database, bots, key = self._database, self._bots, (conversation, bot)
-        topic, first_at = self._latest.get(key, (None, None))
-        if topic is None or (topic.ended_at is not None and topic.ended_at < at):
-            topic = _find_topic(database, conversation, at)
-            first_at = earliest(
-                *_select_first_acts(database, bot, bots, customer, *topic.bounds)[0]
-            )
-        self._latest[key] = topic, None if first_at == at else first_at
-        if first_at != at:
-            return None
-        if any(_has_person(database, bots, customer, *topic.bounds)[0]):
-            return BotOutcome.HANDED_OVER
-        if topic.ended_at is None or topic.reason in MOVED_ELSEWHERE:
-            return None
-        is_solved = topic.reason == ClosingReason.SOLVED and topic.solved_by == bot
-        return BotOutcome.SOLVED if is_solved else BotOutcome.UNCONFIRMED
+def _read_short_conversations(database: Database, ids: Collection[int]) -> dict[int, list[_Row]]:
+    """Return the stored topics of each short conversation, newest first."""
+    found: dict[int, list[_Row]] = {}
+    for batch in batched(ids):
+        for conversation, *columns in _select_short(database, list(batch)):
+            rows = found.setdefault(conversation, [])
+            if (row := _Row(*columns)).first_seq is not None:
+                rows.append(row)
+    return {conversation: sorted(rows, reverse=True) for conversation, rows in found.items()}
 
 
-def _find_topic(database: Database, conversation: int, at: int) -> _Topic:
-    """Return the last topic that had started at a time. The open one may have no row yet."""
-    rows = _select_last_topics(database, conversation, at)
-    if not rows:
-        return _Topic(_Bounds(conversation, 0, MAX_NUMBER, 0, MAX_NUMBER))
-    entry, first_seq, last_seq, ended_at, reason, solved_by, is_followed = rows[0]
-    if is_followed and ended_at is not None and ended_at < at:
-        after_seq = first_seq if last_seq is None else last_seq
-        return _Topic(_Bounds(conversation, after_seq + 1, MAX_NUMBER, entry, MAX_NUMBER))
-    first_entry = (rows[1][0] or 0) if len(rows) > 1 else 0
-    last_seq, last_entry = last_seq or MAX_NUMBER, entry or MAX_NUMBER
-    bounds = _Bounds(conversation, first_seq, last_seq, first_entry, last_entry)
-    return _Topic(bounds, ended_at, reason, solved_by)
+@PreparedQuery
+def _select_short(ids: list[int]) -> Any:
+    table, topic, entry = ConversationTable, TopicTable, CaseEntryTable
+    query = table.select(table.id, *_list_topic_columns()).join(topic, JOIN.LEFT_OUTER)
+    query = query.join(entry, JOIN.LEFT_OUTER, on=entry.id == topic.entry)
+    return query.where(table.id.in_(ids), table.last_seq + 0 <= MAX_SHORT_MESSAGES)
 
 
 @PreparedQuery
 def _select_last_topics(conversation: int, at: int) -> Any:
-    topic, entry, table = TopicTable, CaseEntryTable, ConversationTable
-    # The customer has written since the newest stored topic ended.
-    open_case = table.select(table.id).where(table.id == conversation, ~table.is_done)
-    other = TopicTable.alias()
-    later = other.select(other.id).where(other.conversation == conversation, other.started_at > at)
-    query = topic.select(
-        topic.entry,
-        topic.first_seq,
-        entry.seq,
-        topic.ended_at,
-        fn.COALESCE(entry.reason, entry.added_reason),
-        entry.assignee,
-        fn.EXISTS(open_case) & ~fn.EXISTS(later),
-    )
-    query = query.join(entry, JOIN.LEFT_OUTER, on=entry.id == topic.entry)
+    topic, entry = TopicTable, CaseEntryTable
+    query = topic.select(*_list_topic_columns()).join(ConversationTable)
+    query = query.join_from(topic, entry, JOIN.LEFT_OUTER)
     query = query.where(topic.conversation == conversation, topic.started_at <= at)
     return query.order_by(topic.started_at.desc(), topic.first_seq.desc()).limit(2)
 
 
+def _list_topic_columns() -> list[Any]:
+    topic, entry = TopicTable, CaseEntryTable
+    closing = entry.id, entry.seq, fn.COALESCE(entry.reason, entry.added_reason), entry.assignee
+    return [topic.started_at, topic.first_seq, topic.ended_at, *closing, ConversationTable.is_done]
+
+
+@PreparedQuery
+def _select_next_start(conversation: int, at: int) -> Any:
+    topic = TopicTable
+    query = topic.select(topic.id).where(topic.conversation == conversation, topic.started_at > at)
+    return query.limit(1)
+
+
+def _find_topic(database: Database, act: Act, stored: list[_Row] | None) -> _Topic:
+    """Return the last topic that had started. ``stored`` is None in a long conversation."""
+    conversation, _, at = act
+    if stored is None:
+        rows = [_Row(*row) for row in _select_last_topics(database, conversation, at)]
+    else:
+        rows = [row for row in stored if row.started_at <= at]
+    if not rows:  # an open topic may have no row yet
+        return _Topic(_Bounds(conversation, 0, MAX_NUMBER, 0, MAX_NUMBER))
+    last = rows[0]
+    if last.ended_at is not None and last.ended_at < at and not last.is_done:
+        has_next = stored[0] != last if stored else _select_next_start(database, conversation, at)
+        if not has_next:
+            first_seq = (last.last_seq or last.first_seq) + 1
+            return _Topic(_Bounds(conversation, first_seq, MAX_NUMBER, last.entry or 0, MAX_NUMBER))
+    first_entry = (rows[1].entry or 0) if len(rows) > 1 else 0
+    last_seq, last_entry = last.last_seq or MAX_NUMBER, last.entry or MAX_NUMBER
+    bounds = _Bounds(conversation, last.first_seq, last_seq, first_entry, last_entry)
+    return _Topic(bounds, last.ended_at, last.reason, last.solved_by)
+
+
+def _read_courses(
+    database: Database, bots: list[str], bot: str, topics: list[_Topic]
+) -> Iterator[tuple[_Topic, tuple[Any, ...]]]:
+    """Yield the columns of `_first_acts` and `_persons` for topics of short conversations."""
+    table, names = ConversationTable, ("position", *_Bounds._fields)
+    position, *columns = (SQL(f"bounds.{name}") for name in names)
+    bounds = _Bounds(*columns)  # type: ignore[arg-type]
+    course = (
+        *_first_acts(bot, bots, table.customer, bounds),
+        *_persons(bots, table.customer, bounds),
+    )
+    for batch in itertools.batched(topics, _TOPICS_PER_QUERY, strict=False):
+        stop_if_abandoned()
+        rows = (zip((n, *topic.bounds), names, strict=True) for n, topic in enumerate(batch))
+        terms = ("SELECT " + ",".join(f"{n:d} AS {name}" for n, name in row) for row in rows)
+        source = SQL(f"({' UNION ALL '.join(terms)}) AS bounds")
+        query = table.select(position, *course).from_(source, table)
+        for number, *values in fetch_rows(database, query.where(table.id == bounds.conversation)):
+            yield batch[number], tuple(values)
+
+
 @PreparedQuery
 def _select_first_acts(bot: str, bots: list[str], customer: str, *bounds: int) -> Any:
-    """Select the times of a bot's first answer and of its first handover in a topic."""
-    message, entry, topic = MessageTable, CaseEntryTable, _Bounds(*bounds)
+    return Select(columns=_first_acts(bot, bots, customer, _Bounds(*bounds)))
+
+
+@PreparedQuery
+def _select_persons(bots: list[str], customer: str, *bounds: int) -> Any:
+    return Select(columns=_persons(bots, customer, _Bounds(*bounds)))
+
+
+def _first_acts(bot: str, bots: list[str], customer: Any, topic: _Bounds) -> list[Any]:
+    """Return SQL for the times of a bot's first answer and of its first handover in a topic."""
+    message, entry = MessageTable, CaseEntryTable
     answers = _select_messages(customer, topic).where(message.author == bot, is_answer(customer))
     answered_at = answers.select(message.create_time).order_by(message.seq).limit(1)
     is_own = fn.COALESCE(entry.author, "") == bot
     handovers = _select_entries(topic).where(is_own, is_handover(bots))
-    return Select(columns=[answered_at, handovers.select(fn.MIN(entry.create_time + 0))])
+    return [answered_at, handovers.select(fn.MIN(entry.create_time + 0))]
 
 
-@PreparedQuery
-def _has_person(bots: list[str], customer: str, *bounds: int) -> Any:
-    """Select whether a message has made a topic a person's, and whether a case entry has."""
-    message, entry, topic = MessageTable, CaseEntryTable, _Bounds(*bounds)
+def _persons(bots: list[str], customer: Any, topic: _Bounds) -> list[Any]:
+    """Return SQL for a message and for a case entry that made a topic a person's, or NULL."""
+    message, entry = MessageTable, CaseEntryTable
     is_request = (message.author == customer) & message.wants_person
     is_reply = is_answer(customer) & message.author.not_in(bots)
     author = fn.COALESCE(entry.author, "")
@@ -172,10 +261,10 @@ def _has_person(bots: list[str], customer: str, *bounds: int) -> Any:
     is_attended = is_taken | _is_give(bots) | (entry.reason == str(SnoozeReason.SNOOZED))
     messages = _select_messages(customer, topic).where(is_request | is_reply)
     entries = _select_entries(topic).where(is_handover(bots) | (is_by_person & is_attended))
-    return Select(columns=[fn.EXISTS(messages), fn.EXISTS(entries)])
+    return [messages.limit(1), entries.limit(1)]  # with EXISTS, MariaDB may read a whole table
 
 
-def _select_messages(customer: str, topic: _Bounds) -> Any:
+def _select_messages(customer: Any, topic: _Bounds) -> Any:
     """Select a topic's messages from the customer's first. A greeting before it answers nothing."""
 
     def select_all(message: Any) -> Any:

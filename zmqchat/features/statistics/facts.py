@@ -18,7 +18,7 @@ from peewee import SQL, Case, Value, fn
 
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import bot_topics, sources
-from zmqchat.features.statistics.bot_topics import BotOutcome
+from zmqchat.features.statistics.bot_topics import Act, BotOutcome
 from zmqchat.features.statistics.later_closings import LaterClosings
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.features.statistics.topic_labels import TopicLabels, keep_labelled
@@ -332,7 +332,6 @@ def _read_bot_topics(
     )
     handovers = _select(sources.bot_handovers(bots), period, undecided, entry.id, entry.create_time)
     read_handovers = _prepare_range(handovers, entry.create_time)
-    found = bot_topics.BotTopics(database, bots)
     for start, end in itertools.pairwise(edges):
         rows = itertools.chain(
             fetch_rows(database, answers.where(sources.is_sent_between(start, end - 1))),
@@ -341,14 +340,20 @@ def _read_bot_topics(
         stop_if_abandoned()
         acts = [fact for fact in _to_facts(rows, rules_at) if not fact.is_junk]
         acts = keep_labelled(database, acts, period.scope.label, _LOCATE, may_have_ended=False)
-        batch = []
-        for fact in sorted(acts, key=operator.attrgetter("at")):
-            stop_if_abandoned()
-            bot = fact.agent or ""
-            if outcome := found.find_outcome(fact.conversation, fact.customer, bot, fact.at):
-                fact.kind = _KIND_OF_OUTCOME[outcome]
-                batch.append(fact)
-        yield batch
+        yield [
+            fact
+            for bot in {fact.agent or "" for fact in acts}
+            for fact in _keep_first_acts(database, bots, bot, acts)
+        ]
+
+
+def _keep_first_acts(
+    database: Database, bots: list[str], bot: str, acts: list[Fact]
+) -> Iterator[Fact]:
+    """Yield a fact for each of a bot's topics, with the kind of its outcome."""
+    own = {Act(one.conversation, one.customer, one.at): one for one in acts if one.agent == bot}
+    for act, outcome in bot_topics.find_outcomes(database, bots, bot, own).items():
+        yield msgspec.structs.replace(own[act], kind=_KIND_OF_OUTCOME[outcome])
 
 
 def _apply_closers(database: Database, waits: list[Fact], scope: ReportScope) -> list[Fact]:
