@@ -9,7 +9,9 @@ from tests.features.messengers.sending.pager import talking
 from tests.features.messengers.served import OnlyConversation, served
 from tests.store.stores import draft, store_draft
 from tests.support.client import eventually
+from tests.support.messengers.api import MockBridge
 from tests.support.messengers.telegram import MockTelegram
+from tests.support.messengers.wechat import MockWeChat
 from tests.support.messengers.whatsapp import MockWhatsApp
 from zmqchat.errors import Refused
 from zmqchat.features.messengers.interface.parts import AnswerPart
@@ -146,10 +148,13 @@ async def test_the_marks_survive_an_edit(db):
     ("service", "choices", "text", "buttons"),
     [
         (MockTelegram, ["S"], "Hi", ("S", PERSON)),
+        (MockWeChat, ["S"], "Hi", ("S", PERSON)),
+        (MockBridge, [], f"Hi\n\n{HINT}", ()),
         (MockWhatsApp, [], "Hi", (PERSON,)),
         (MockWhatsApp, ["x" * 21], f"Hi\n\n• {'x' * 21}\n\n{HINT}", ()),
     ],
 )
+@pytest.mark.long
 async def test_a_customer_reaches_a_person(tmp_path, service, choices, text, buttons):
     async def send(text, buttons):
         fields = {"author": "mia", "by_bot": True, "button_count": len(buttons)}
