@@ -15,14 +15,14 @@ _USAGE = "assist_usage"  # the day, a space, and the count
 _DAY_MS = 86_400_000
 
 
-def _fingerprint(config: AssistConfig) -> str:
+def fingerprint(config: AssistConfig) -> str:
     return hashlib.sha256(f"{config.url} {config.model}".encode()).hexdigest()[:16]
 
 
 def read_profile(database: Database, config: AssistConfig) -> EndpointProfile | None:
     """Return None unless the last successful test was of this address and model."""
-    fingerprint, _, profile = (key_values.get(database, _PROFILE) or "").partition(" ")
-    if fingerprint != _fingerprint(config):
+    tested, _, profile = (key_values.get(database, _PROFILE) or "").partition(" ")
+    if tested != fingerprint(config):
         return None
     return msgspec.json.decode(profile, type=EndpointProfile)
 
@@ -30,7 +30,7 @@ def read_profile(database: Database, config: AssistConfig) -> EndpointProfile | 
 def save_profile(
     transactions: Transactions, config: AssistConfig, profile: EndpointProfile
 ) -> None:
-    value = f"{_fingerprint(config)} {msgspec.json.encode(profile).decode()}"
+    value = f"{fingerprint(config)} {msgspec.json.encode(profile).decode()}"
     with transactions.write():
         key_values.put(transactions.database, _PROFILE, value)
 
@@ -41,11 +41,11 @@ def read_usage(database: Database, now_ms: int) -> int:
 
 
 def add_usage(transactions: Transactions, change: int, limit: int) -> bool:
-    """Change today's count; return False if it would then be outside 0 to ``limit``."""
+    """Change today's count; return False if it would fall below 0, or rise above ``limit``."""
     database = transactions.database
     with transactions.write() as now_ms:
         key_values.lock(database, _USAGE, "")
         count = read_usage(database, now_ms) + change
-        if is_allowed := 0 <= count <= limit:
+        if is_allowed := count >= 0 and (change < 0 or count <= limit):
             key_values.put(database, _USAGE, f"{now_ms // _DAY_MS} {count}")
         return is_allowed

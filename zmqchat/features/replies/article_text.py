@@ -78,7 +78,7 @@ def replace_variable_parts(text: str, replacement: str) -> str:
 
 def to_blocks(text: str) -> list[Block]:
     blocks: list[Block] = []
-    for kind, rows in itertools.groupby(_read_rows(text), lambda row: row.kind):
+    for kind, rows in itertools.groupby(read_rows(text), lambda row: row.kind):
         if kind != "text":
             blocks += rows
         elif (joined := "\n".join(row.text for row in rows).strip("\n")).strip():
@@ -86,7 +86,7 @@ def to_blocks(text: str) -> list[Block]:
     return blocks
 
 
-def _read_rows(text: str) -> Iterator[Block]:
+def read_rows(text: str) -> Iterator[Block]:
     rows = re.split(r"\r?\n", text)
     for row, is_code in zip(rows, _find_code_rows(rows), strict=True):
         if is_code:
@@ -97,6 +97,17 @@ def _read_rows(text: str) -> Iterator[Block]:
             yield Block("picture", picture[1], picture[2])
         else:
             yield Block("text", row)
+
+
+def to_message(rows: Iterable[Block], origin: str) -> str:
+    """Convert rows as the desk's ``toMessage`` does: headings become bold, and pictures links."""
+
+    def convert(row: Block) -> str:
+        if row.kind == "picture":
+            return f"[{row.text}]({origin}{row.url})" if row.text else origin + row.url
+        return f"**{row.text}**" if row.kind == "heading" else row.text
+
+    return "\n".join(map(convert, rows))
 
 
 def picture_keys(texts: Iterable[str]) -> set[str]:

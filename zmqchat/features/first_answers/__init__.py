@@ -1,0 +1,1 @@
+"""First answers: a model chooses a passage of a published article, and never writes."""
