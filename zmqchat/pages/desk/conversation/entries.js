@@ -54,6 +54,8 @@ const REASON_LABELS = Object.freeze({
   edited: "entry.edited",
   withdrawn: "entry.withdrawn",
   undelivered: "entry.undelivered",
+  unread: "entry.unread",
+  unconfirmed: "entry.unconfirmed",
   not_changed: "entry.not_changed",
   cancelled: "entry.cancelled",
   not_sent: "entry.not_sent",
