@@ -115,6 +115,20 @@ def test_a_disconnected_service_stays_so(settings, section, change, is_on):
     assert merged.connected.keys() == {"assist", "orders"} - (set() if is_on else {section})
 
 
+@pytest.mark.parametrize(
+    ("saved", "later", "restored"),
+    [("always", "off", "off"), ("always", "when_away", "off"), ("when_away", "always", "when_away")],
+)
+def test_first_answers_that_were_restricted_stay_off(settings, saved, later, restored):
+    settings.save(CardId("assist"), url="https://model.example/", model="m", first_answers=saved)
+    settings.shop.run("backup saved")
+    settings.save(CardId("assist"), first_answers=later)
+    kept, merged = settings.restore()
+    assert kept == ({"switched off: first answers"} if restored == "off" else set())
+    assert merged.config.assist.first_answers == restored
+    assert "assist" in merged.connected
+
+
 def test_a_paused_webhook_of_the_file_stays_paused(settings, tmp_path):
     (tmp_path / "hook.secret").write_text("s" * 32)
     with (tmp_path / "nodes.yaml").open("a") as file:

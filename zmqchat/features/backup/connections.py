@@ -1,7 +1,7 @@
 """Keeps Assist and order lookups disconnected after a restore.
 
 They have no switch: each is off while a part of its connection is missing. So the restore removes
-the parts that were removed later.
+the parts that were removed later. First answers count as such a part.
 """
 
 from collections.abc import Iterable, Iterator
@@ -21,16 +21,19 @@ from zmqchat.store.settings import stored_settings
 from zmqchat.store.settings.stored_settings import CardRow
 
 _SECTIONS = ("assist", "orders")
+_IMPLIED_MODES = {"when_away": ("when_away",), "always": ("when_away", "always")}
 
 
 def read_parts(database: Database) -> Iterator[Row]:
-    """Yield each stored part with its section. Only a URL has a value, which is a hash."""
+    """Yield each stored part with its section. A URL's value is a hash."""
     for card, values in read_cards(database):
         if card.section in _SECTIONS:
             if values.get("url"):
                 yield card.section, "url", hash_owner(card, values)
             if values.get("model"):
                 yield card.section, "model", ""
+            for mode in _IMPLIED_MODES.get(str(values.get("first_answers")), ()):
+                yield card.section, "first_answers", mode
     for (section,) in read_rows(database, SecretTable.name, where=SecretTable.name.in_(_SECTIONS)):
         yield section, "secret", ""
 
@@ -53,4 +56,5 @@ def disconnect(
         if parts & {"url", "secret"}:  # a secret is bound to its URL
             stored_settings.set_secret(database, card, None)
         audit(transactions, now_ms, "setting_changed", None, str(card))
-        result.kept.append(f"switched off: {describe(card)}")
+        what = "first answers" if parts == {"first_answers"} else describe(card)
+        result.kept.append(f"switched off: {what}")
