@@ -43,7 +43,10 @@ async def take(bot: Client, customer: str) -> None:
     try:
         await bot.act(CaseAction.TAKE, on=customer)
     except Refused as refused:
-        if refused.reason != "too_late":  # agents see the customer, but an answer still helps
+        if refused.code == "taken":  # the other bot may give up; it has two minutes at most
+            await asyncio.sleep(1)
+            await take(bot, customer)
+        elif refused.reason != "too_late":  # agents see the customer, but an answer still helps
             raise
 
 

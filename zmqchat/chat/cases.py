@@ -113,6 +113,7 @@ class Cases:
         self._on_entry = on_entry
         self._on_sent = on_sent
         self._tasks = Tasks()
+        self.has_built_in_bot: Callable[[], bool] = lambda: False
         self.deadlines = CaseDeadlines(store, self._tasks, self._push_to_agents)
         # The customers whose ratings are being stored, each with the next rating to store, if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
@@ -259,7 +260,7 @@ class Cases:
         """Send a customer whose turn it is, if that has changed."""
         now_ms = self._store.time.now_ms()
         version, *known = session.turn
-        has_bot = now_ms < self._store.rules.bots_answer_until_ms
+        has_bot = now_ms < self._store.rules.bots_answer_until_ms or self.has_built_in_bot()
         if case.version < version or not (has_bot or version):
             return
         topic = "done" if case.status is Status.DONE else "person" if case.for_person else "bot"

@@ -172,10 +172,12 @@ def token_list(cfg: config.Config, json: bool, reports: bool, list_all: bool) ->
         _list_report_tokens(cfg, json=json)
         return
 
+    from zmqchat.protocol.names import FIRST_ANSWERS_BOT
     from zmqchat.store.accounts import accounts
 
     with open_database(cfg) as transactions:
-        bots = [user for user in accounts.list_users(transactions) if user.role is Role.BOT]
+        staff = accounts.list_users(transactions)
+    bots = [user for user in staff if user.role is Role.BOT and user.name != FIRST_ANSWERS_BOT]
     if json:
         common.write_json([bot.to_record() for bot in bots])
     else:

@@ -27,6 +27,7 @@ NAMES = (
     "help_centre",
     "self_service",
     "assist",
+    "first_answers",
     "orders",
     "customer_records",
     "statistics",

@@ -13,6 +13,7 @@ from zmqchat.errors import ErrorCode, Refused
 
 MAX_NAME_CHARS = 64
 DESK = "super_admin"  # the account that customers write to, by default
+FIRST_ANSWERS_BOT = "zmqchat first answers"  # the account of the bot inside the node
 VISITOR_PREFIX = "v-"  # name prefix for anonymous visitors
 _CHANNEL_CUSTOMER = re.compile(rf"{VISITOR_PREFIX}([a-z]+)-[0-9a-f]{{16}}(?:@[^:]+)?")
 # Embeddings, overrides and isolates. Unlike direction marks, they affect the text that follows.

@@ -118,6 +118,8 @@ class ArticleOfferHandler(_CustomerArticlesHandler):
         if _makes_offers(centre):
             now_ms = self.services.clock.now_ms()
             asked = await store.read(queries.read_unless_with_bot, customer, now_ms)
+        if asked is not None and await matcher.is_declined(customer, asked.since):
+            asked = None
         if asked is None or not (found := await matcher.find(asked.texts, centre.articles)):
             self.respond(ArticleOffer())
             return

@@ -1,6 +1,6 @@
 """Matches customers' questions with articles, within rate limits."""
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from tornado.httputil import HTTPServerRequest
 
@@ -22,6 +22,8 @@ class ArticleMatcher:
     """Runs in the model's background queue, so that agents' suggestions come first."""
 
     def __init__(self, services: Services) -> None:
+        # Each gets a customer and the start of her wait, and says whether no article fits it.
+        self.decliners: list[Callable[[str, int], Awaitable[bool]]] = []
         self._limiter = services.limiter
         self._suggester = services.component(Suggester)
         self._by_customer = per_minute(REQUESTS_PER_MIN)
@@ -32,6 +34,9 @@ class ArticleMatcher:
         if not self._by_customer.take(customer, self._limiter.now()):
             text = f"more than {REQUESTS_PER_MIN} article requests per minute from one customer"
             raise Limited(ErrorCode.RATE_LIMITED, text, self._by_customer.wait_s(customer))
+
+    async def is_declined(self, customer: str, since: int) -> bool:
+        return any([await declines(customer, since) for declines in self.decliners])
 
     async def find(
         self, texts: Sequence[str], articles: Sequence[Reply], *, near: bool = False

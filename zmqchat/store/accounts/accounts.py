@@ -16,7 +16,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.names import check_name, name_key, parse_name
+from zmqchat.protocol.names import FIRST_ANSWERS_BOT, check_name, name_key, parse_name
 from zmqchat.store.accounts import devices, first_sign_in, missed_mail, scoped_tokens
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password
 from zmqchat.store.accounts.roles import enabled_columns, role_columns, role_name
@@ -391,9 +391,15 @@ def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
     not reveal which accounts exist.
     """
     names = _list_similar_staff(database, name)
+    check_not_reserved(name)
     exact = find(database, name)
     similar = find(database, names[0] if len(names) == 1 else name)
     return exact or similar
+
+
+def check_not_reserved(name: str) -> None:
+    if name_key(name) == FIRST_ANSWERS_BOT:
+        raise Refused(ErrorCode.NAME_IN_USE, f"{name!r} is reserved for first answers")
 
 
 def check_name_available(database: Database, name: str) -> None:

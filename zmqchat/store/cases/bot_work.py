@@ -22,7 +22,7 @@ from zmqchat.store.db.dialects.base import Database, HeadRow
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
-from zmqchat.store.db.rows import IS_BY_BOT
+from zmqchat.store.db.rows import IS_BY_BOT, is_bot
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 
@@ -41,7 +41,10 @@ def is_reserved(now_ms: int) -> Any:
 
 
 def request_question_seqs(database: Database, customers: Collection[str]) -> Iterable[Any]:
-    """Yield each customer with her newest seq. This shares the next statement's round trip."""
+    """Yield each customer with her newest seq, and the seq and author of the newest bot's answer.
+
+    This shares the next statement's round trip.
+    """
     parts = [_select_question_seqs.defer(database, list(batch)) for batch in batched(customers)]
     return (row for part in parts for row in part)
 
@@ -52,8 +55,17 @@ def _select_question_seqs(customers: list[str]) -> Any:
     newest = message.select(message.seq).where(
         message.conversation == table.id, case_history.is_question_by(table.customer)
     )
+    # Only an answer after that message matters, so the search ends there.
+    answer = MessageTable.alias()
+    question_seq = fn.COALESCE(newest.order_by(message.seq.desc()).limit(1), 0)
+    answers = answer.select().where(
+        answer.conversation == table.id,
+        answer.seq > question_seq,
+        ~answer.is_interim & ~answer.is_withdrawn & is_bot(answer.author),
+    )
+    last = answers.order_by(answer.seq.desc()).limit(1)
     query = table.select(
-        table.customer, fn.COALESCE(newest.order_by(message.seq.desc()).limit(1), 0)
+        table.customer, question_seq, last.select(answer.seq), last.select(answer.author)
     )
     return query.where(table.customer.in_(customers))
 

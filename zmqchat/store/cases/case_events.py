@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from zmqchat.protocol.cases import AssignmentReason, ClosingReason, Rating
+from zmqchat.protocol.cases import AssignmentReason, ClosingReason, Rating, RequeueReason
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, Answer, Author
 from zmqchat.store.db.records import Revision
 
@@ -63,10 +63,11 @@ class CustomerEdited(Event, frozen=True):
 
 
 class AnswerWithdrawn(Event, frozen=True):
-    """An agent or a bot withdrew a message."""
+    """An agent or a bot withdrew a message, or a first answer has remained unread."""
 
     answer: Answer
     next_answer: Answer | None  # the first later one that stands
+    reason: RequeueReason = RequeueReason.WITHDRAWN
 
 
 class CopyFailed(Event, frozen=True):
@@ -401,9 +402,10 @@ class Reassign(Event, frozen=True):
 
 
 class CloseInactive(Event, frozen=True):
-    """The customer did not reply to the reminder."""
+    """The customer did not reply to the reminder, or to a first answer."""
 
     revision: Revision
+    reason: ClosingReason = ClosingReason.INACTIVE
 
 
 class MessagesExpire(Event, frozen=True):

@@ -24,6 +24,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     a bot takes or gives back    -       -                               -
     a bot hands over             open    again                           -
     an answer is withdrawn       (3)     again, if no later one stands   -
+      a first one is not read    (3)     the same                        -
     an answer is not delivered   (3)     yes, if no later one stands     -
       is sent after all          -       no, if nothing else happened    -
     an edit is not delivered     open    again                           -
@@ -53,6 +54,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     unsnooze                     open    again, if unanswered            -
     a snooze runs out            open    yes                             -
     no reply to the reminder     done    no                              -
+      or to a first answer       done    no                              -
     automatic assignment         -       -                               the chosen agent
     a lead distributes cases     -       -                               the chosen agent
     retention deletes messages   -       -                               -

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 import peewee
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason
+from zmqchat.protocol.names import FIRST_ANSWERS_BOT
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_history, topics
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
@@ -174,6 +175,7 @@ def find_inactive(
         table.case_version <= to_ms,
         peewee.fn.EXISTS(last_answer),
         last_author != table.customer,
+        (last_author != FIRST_ANSWERS_BOT) | table.is_for_person,  # it closes its own topics
         ~case_history.has_scheduled_answer(to_latest=False),
         ~case_history.is_assigned_by_hand(by_assignee=False),
         ~case_history.is_assigned_by_hand(by_assignee=True),

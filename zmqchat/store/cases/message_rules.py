@@ -91,7 +91,7 @@ def _fields_arrived(case: CaseState, event: events.FieldsArrived, now_ms: int) -
 
 def _answer_withdrawn(case: CaseState, event: events.AnswerWithdrawn, _now_ms: int) -> Change:
     changed = waits.take_back(case, event.answer, event.next_answer)
-    return steps.explain_requeue(case, changed, RequeueReason.WITHDRAWN)
+    return steps.explain_requeue(case, changed, event.reason)
 
 
 def _answer_failed(case: CaseState, event: events.AnswerFailed, now_ms: int) -> Change:

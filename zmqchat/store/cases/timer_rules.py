@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from zmqchat.protocol.cases import (
     AssignmentReason,
     CaseAction,
-    ClosingReason,
     SnoozeReason,
 )
 from zmqchat.store.cases import case_events as events
@@ -65,7 +64,7 @@ def _close_inactive(case: CaseState, event: events.CloseInactive, now_ms: int) -
         return Change(case)
     if case.open_thread_at is not None:
         return Change(case)
-    entry = NewEntry(CaseAction.DONE, SYSTEM_AUTHOR, reason=ClosingReason.INACTIVE)
+    entry = NewEntry(CaseAction.DONE, SYSTEM_AUTHOR, reason=event.reason)
     return Change(steps.closed(case, now_ms, WaitEnd.CLOSED), entry)
 
 

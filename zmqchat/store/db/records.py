@@ -62,6 +62,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     returning: Returning | None = None  # set if the author was erased, and may write again
     by_bot: bool = False
     seen_seq: int | None = None  # the newest message that a bot has seen
+    has_bot: bool = False  # a bot inside the node will look at this question
     replies_to_person: bool = False  # a customer's e-mail that replies to an agent's answer
 
 
