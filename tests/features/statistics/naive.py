@@ -58,6 +58,8 @@ class Chat:
     snoozed_until: int = 0
     assignee: str = ""
     answered_by: str = ""  # in the latest topic
+    is_for_person: bool = False  # the latest topic
+    agent_answered_at: int = 0
     is_junk: bool = False  # nothing more happens in it
 
 
@@ -126,9 +128,14 @@ class Books:
         self.wake(chat)
         if chat.topic_since is None:
             chat.topic_since, chat.answered_by = self.now, ""
+            chat.is_for_person = self.now < chat.agent_answered_at + 24 * HOUR
         chat.wait = chat.wait or self._add(chat, "waiting", self.now, "")
 
     def answer(self, chat: Chat, who: str) -> None:
+        if who != BOT:
+            chat.is_for_person, chat.agent_answered_at = True, self.now
+        elif chat.is_for_person:
+            return  # a bot's message answers nothing there
         self._record_snooze(chat)
         self._end_wait(chat, "answer", who)
         if who != BOT or not chat.answered_by:
@@ -142,6 +149,7 @@ class Books:
 
     def snooze(self, chat: Chat, until: int) -> None:
         chat.snoozed_at, chat.snoozed_until = self.now, until
+        chat.is_for_person = True
 
     def wake(self, chat: Chat) -> None:
         self._record_snooze(chat)

@@ -172,7 +172,7 @@ class Week:
     async def _let_bot_answer(self, chat: Chat) -> None:
         await self.shop.answer(chat.name, BOT)
         self.books.answer(chat, BOT)
-        if self.rng.random() < 0.5:
+        if self.rng.random() < 0.5 and not chat.is_for_person:
             await self._close(chat, BOT)
 
     async def _close(self, chat: Chat, who: str = "") -> None:
@@ -190,6 +190,7 @@ class Week:
     async def _hand_over(self, chat: Chat) -> None:
         (chat.team,) = set(TEAMS) - {chat.team}
         await self.shop.act(chat.name, "anna", "give", team=chat.team)
+        chat.is_for_person = True
 
     async def _mark_as_junk(self, chat: Chat) -> None:
         act, path = self.rng.choice((("block", "/case"), ("spam", "/spam")))
