@@ -154,13 +154,14 @@ async def test_a_programs_mail_gets_no_bot_and_no_reminder(tmp_path, mail_server
         await shop.answer()
         assert await list_reminded() == []
         await write(shop, shop.ann.compose_reply((await inbox(shop.ann))[0], "And the pegs?"))
-        await shop.answer(who="faq")
+        await shop.answer(who="faq")  # interim, since the topic is a person's
+        await shop.answer()
         assert await list_reminded() == [name]
 
         await write(shop, from_="noreply@site.example", reply_to=shop.ann.address)
         await shop.answer(who="faq")
         await shop.await_states("sent")
-        assert await count_replies(shop) == 0
+        assert await count_replies(shop) == 1  # only that interim message
 
 
 @pytest.mark.long
