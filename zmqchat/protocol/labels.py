@@ -5,7 +5,7 @@ import functools
 from zmqchat.i18n.catalogues import cleared_with_languages, languages, read_catalogue
 from zmqchat.protocol.buttons import MAX_LABEL_CHARS
 
-_PUNCTUATION = " \t\r\n.!。！\"'“”„«»「」"
+_PUNCTUATION = " \t\r\n\xa0\u202f.!。！\"'“”„«»「」"
 
 
 def is_person_label(text: str) -> bool:
