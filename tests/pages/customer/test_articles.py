@@ -11,7 +11,7 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import open_page, shop_server
 from tests.support.cluster_processes import with_patience
-from tests.support.processes import ROOT, ZMQCHAT
+from tests.support.processes import ROOT, ZMQCHAT, wait_until
 from zmqchat.features.replies import queries
 from zmqchat.features.self_service import feature
 from zmqchat.protocol.client_events import Role
@@ -178,10 +178,14 @@ def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
     visitor, offer, address = CustomerPage(page), page.locator("#offer"), page.locator("#address")
     buttons = page.get_by_role("group", name="Choices").get_by_role("button")
     expect(visitor.box).to_be_visible()
-    user = visitor.identity["user"]
+    user, headers = visitor.identity["user"], {"Authorization": f"Bearer {token.strip()}"}
+
+    def gets_grace():
+        name = windows.peers.customer(shop.urls[0], "Uwe", "Where is my order?").user
+        url = f"{shop.urls[0]}/api/conversations/{name}/entries"
+        return page.request.get(url, headers=headers).json()["case"].get("botUntil")
 
     def bot(path, **data):
-        headers = {"Authorization": f"Bearer {token.strip()}"}
         response = page.request.post(f"{shop.urls[0]}/api/{path}", headers=headers, data=data)
         expect(response).to_be_ok()
 
@@ -190,6 +194,7 @@ def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
         visitor.sees(text)
         bot(f"conversations/{user}/case", act="take")
 
+    wait_until(gets_grace, "the node to know of the bot", state=str, every_s=0.5)
     page.evaluate(WATCH_SHOWN)
     ask_and_take(QUESTION)
     bot("messages", receiver=user, msg="Within 30 days.", clientId="first")

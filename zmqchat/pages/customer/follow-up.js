@@ -229,7 +229,10 @@ export class FollowUp {
     const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed && !status.bounced;
     this.#promisedSeq = isPromised ? this.#newestSeq : -1;
     this.#needsAnswer = status?.needsAnswer ?? this.#unanswered.length > 0;
-    if (key?.mayShow || status?.bounced) this.#setShown(status?.bounced || this.#needsAnswer);
+    // The node may already mean a question that is still unsent here, and that a bot will take.
+    const isSending = this.#options.chat.unsent.some(({ state }) => state === "sending");
+    const isEarly = isSending && this.#unanswered.length === 0;
+    if ((key?.mayShow && !isEarly) || status?.bounced) this.#setShown(status?.bounced || this.#needsAnswer);
     this.#changed();
   }
 

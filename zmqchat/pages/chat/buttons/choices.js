@@ -2,7 +2,8 @@
 
 import { t } from "../../ui/i18n.js";
 
-const ENGLISH = { solved: "that solved it", person: "talk to a person" };
+// A bot may use the English labels in any customer's language.
+const ENGLISH = { solved: /^that solved it$/i, person: /^talk to a person$/i };
 
 /**
  * Return the labels. The chat's own come last, and replace a bot's buttons of the same name.
@@ -13,8 +14,9 @@ export function listChoices(buttons, exits) {
   let labels = buttons;
   for (const name of /** @type {const} */ (["solved", "person"])) {
     const label = t(name === "solved" ? "buttons.solved" : "buttons.person");
-    const names = [label.toLowerCase(), ENGLISH[name]];
-    const others = labels.filter((one) => !names.includes(one.toLowerCase()));
+    const others = labels.filter(
+      (one) => one.toLowerCase() !== label.toLowerCase() && !ENGLISH[name].test(one),
+    );
     if (exits[name] || others.length < labels.length) labels = [...others, label];
   }
   return labels;
