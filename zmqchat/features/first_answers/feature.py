@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from zmqchat.features.first_answers import api
 from zmqchat.features.first_answers.bot import FirstAnswers
 from zmqchat.features.first_answers.choosing import Chooser
 from zmqchat.features.first_answers.data import DATA
@@ -17,6 +18,7 @@ def _tasks(services: Services) -> Iterator[PeriodicTask]:
 
 
 FEATURE = Feature(
+    routes={"First answers": [api]},
     data=DATA,
     components=lambda services: [Chooser(services), Exam(services), FirstAnswers(services)],
     tasks=_tasks,
