@@ -194,7 +194,7 @@ def allow_request(transactions: Transactions, question: Question, daily_limit: i
             return Step()
         if not is_unchanged:
             return _end(transactions, now_ms, question, attempt, Outcome.REPLACED)
-        if not limits.lock_and_check(database, now_ms, attempt, daily_limit):
+        if not limits.lock_and_check(database, now_ms, question.customer, daily_limit):
             return _end(transactions, now_ms, question, attempt, Outcome.LEFT)
         change(database, attempt, has_request=True, at=now_ms)
         return Step(question=question)

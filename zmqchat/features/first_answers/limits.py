@@ -8,7 +8,7 @@ from zmqchat.features.assist import queries as assist_queries
 from zmqchat.features.assist.endpoint import Charge
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.models import fetch_rows
+from zmqchat.store.models import ConversationTable, fetch_rows
 from zmqchat.store.models.first_answers import FirstAnswerTable, Outcome
 
 REQUESTS_PER_CUSTOMER = 10  # in 24 hours
@@ -53,13 +53,14 @@ def _find_obstacle(
     return None, None
 
 
-def lock_and_check(
-    database: Database, now_ms: int, attempt: FirstAnswerTable, daily_limit: int
-) -> bool:
+def lock_and_check(database: Database, now_ms: int, customer: str, daily_limit: int) -> bool:
     """Whether an attempt may make its request. Others wait until this transaction has ended."""
     key_values.lock(database, _LOCK, "")
-    is_own = FirstAnswerTable.conversation == attempt.conversation_id
-    if _select_requests(now_ms - DAY_MS).where(is_own).count(database) >= REQUESTS_PER_CUSTOMER:
+    requests = _select_requests(now_ms - DAY_MS).join(ConversationTable)
+    if (
+        requests.where(ConversationTable.customer == customer).count(database)
+        >= REQUESTS_PER_CUSTOMER
+    ):
         return False
     return _find_obstacle(database, now_ms, daily_limit)[0] is None
 

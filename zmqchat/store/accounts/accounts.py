@@ -391,7 +391,6 @@ def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
     not reveal which accounts exist.
     """
     names = _list_similar_staff(database, name)
-    check_not_reserved(name)
     exact = find(database, name)
     similar = find(database, names[0] if len(names) == 1 else name)
     return exact or similar
@@ -404,6 +403,7 @@ def check_not_reserved(name: str) -> None:
 
 def check_name_available(database: Database, name: str) -> None:
     """Raise `Refused` if the name is taken, or an agent's name differs only in case or width."""
+    check_not_reserved(name)
     exact = find(database, name)
     if names := [exact.name] if exact else _list_similar_staff(database, name):
         raise Refused(ErrorCode.NAME_IN_USE, f"account {names[0]!r} already exists")
