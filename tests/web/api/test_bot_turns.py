@@ -59,6 +59,8 @@ async def test_seq_refuses_an_answer_that_is_late_or_talks_over_a_person(tmp_pat
         assert (await shop.call("/api/messages", current))["message"]["automatic"]
         await shop.call(CASE, {"act": "take"}, "anna")
         assert (await shop.call("/api/messages", current))["duplicate"]
+        give = {"act": "give", "team": "", "seen": "faq"}
+        assert error_of(await shop.ask(CASE, give))[1] == "taken"
         refused = await shop.ask("/api/messages", current | {"clientId": "b"})
         assert error_of(refused) == (403, "forbidden")
         assert json.loads(refused.body)["reason"] == "persons_topic"
@@ -105,5 +107,5 @@ async def test_the_customer_learns_whose_turn_it_is(tmp_path, db):
         await expect(carl, "done", False)
         (closing,) = await shop.call(ENTRIES)
         assert (closing["kind"], closing["reason"], closing["to"]) == ("done", "solved", "faq")
-        await shop.call("/api/messages", {"msg": "Help", "wantsPerson": True}, "carl")
+        await ask(shop, "talk to a person!")
         await expect(carl, "person", False)

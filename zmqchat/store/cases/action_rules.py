@@ -28,6 +28,7 @@ from zmqchat.store.cases.rule_steps import (
     Rules,
     wants_person,
 )
+from zmqchat.store.cases.turn_rules import is_for_person
 from zmqchat.store.notifications.notifications import NotificationKind
 
 
@@ -45,7 +46,8 @@ def _give_back(case: CaseState, event: events.GiveBack, now_ms: int) -> Change:
 
 def _give(case: CaseState, event: events.Give, now_ms: int) -> Change:
     # A bot that has taken the case names itself, although it is not the assignee.
-    seen = case.assignee if event.by_bot and event.seen == event.by.account else event.seen
+    names_itself = event.by_bot and event.seen == event.by.account
+    seen = case.assignee if names_itself and not is_for_person(case) else event.seen
     case = steps.assign(steps.reopened(case, now_ms), event.to, seen)
     if case.waits and case.waits[-1].by_bot:  # the customer now needs a person's answer
         case = waits.requeue(replace(case, thanked_at=None, closed_follow_up=False), now_ms)

@@ -134,6 +134,10 @@ class ArticleHelped(Event, frozen=True):
 # Scheduled answers.
 
 
+class AnswerScheduled(Event, frozen=True):
+    """An agent's answer waits for its time, or for the end of Undo."""
+
+
 class ScheduledAnswerSent(Event, frozen=True):
     """A scheduled answer was delivered. This follows its `DeskWrote`."""
 

@@ -94,7 +94,7 @@ def _involves_person(before: CaseState, after: CaseState, event: events.Event) -
     match event:
         case events.DeskWrote():
             return event.by_person
-        case events.PersonRequested():
+        case events.PersonRequested() | events.AnswerScheduled() | events.RedirectedHere():
             return True
         case events.Give():
             return not event.to_bot and (event.to is not None or not event.by_bot)
@@ -135,7 +135,7 @@ def decide_for_bot(case: CaseState, action: events.Action, now_ms: int) -> Chang
             return Change(_end_work(case) if case.bot == bot else case)
         case events.MarkUnanswered():
             return _hand_over(case, action, now_ms)
-        case events.Snooze() if is_for_person(case):
+        case events.Snooze() | events.Give(to_bot=True) if is_for_person(case):
             raise persons_topic_error()
         case events.Close() | events.Block() | events.BlockSpam() if is_for_person(case):
             if case.waiting_since is not None or case.snooze is not None:
@@ -160,7 +160,7 @@ def _hand_over(case: CaseState, event: events.MarkUnanswered, now_ms: int) -> Ch
     if event.is_guarded and is_for_person(case):
         raise persons_topic_error()
     if event.is_guarded and case.is_done:
-        raise Refused(ErrorCode.FORBIDDEN, "this topic is done", reason="case_done")
+        raise Refused(ErrorCode.FORBIDDEN, "this topic is done")
     entry = NewEntry(CaseAction.WAIT, event.by, msg=event.note, reason=BotReason.HANDOVER)
     notices = steps.mentions(event.mentioned, event.by.account)
     return Change(waits.mark_unanswered(case, now_ms), entry, notices)
@@ -174,4 +174,7 @@ def _confirmed(case: CaseState, event: events.CustomerConfirmed, now_ms: int) ->
     return Change(steps.closed(case, now_ms, WaitEnd.HELPED), entry)
 
 
-RULES: Final[steps.Rules] = {events.CustomerConfirmed: _confirmed}
+RULES: Final[steps.Rules] = {
+    events.CustomerConfirmed: _confirmed,
+    events.AnswerScheduled: lambda case, _event, _now_ms: Change(case),  # only the turn changes
+}

@@ -19,8 +19,8 @@ from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.server_events import LetterFields, Receipt
 from zmqchat.store.accounts import nonces, returns
-from zmqchat.store.cases import cases
-from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
+from zmqchat.store.cases import cases, topics
+from zmqchat.store.cases.case_events import AnswerScheduled, ScheduledAnswerCancelled
 from zmqchat.store.cases.case_history import ANSWERS_NOTHING
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -132,8 +132,17 @@ def insert(
     if letter is not None:
         row[table.letter] = msgspec.json.encode(letter).decode()
     table.insert(row | {_due_at: due_at, _is_held: is_held, table.node: node}).execute(database)
+    if is_reply and not (draft.by_bot or draft.is_interim):
+        _keep_bots_out(transactions, now_ms, draft.conversation)
     interim = draft.is_interim or msgspec.UNSET
     return Receipt(str(draft.client_id), interim=interim, **time_field(due_at, is_held))
+
+
+def _keep_bots_out(transactions: Transactions, now_ms: int, customer: str) -> None:
+    """Desks learn of this change by their next check for missed ones."""
+    row = topics.find_conversation(transactions.database, customer)
+    if row is not None and not (row.is_for_person or row.is_done):
+        cases.apply_if_exists(transactions, now_ms, customer, AnswerScheduled())
 
 
 def _count_scheduled(database: Database, author: str) -> int:

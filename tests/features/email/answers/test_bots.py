@@ -29,8 +29,8 @@ async def test_a_reply_with_the_label_gets_a_person(tmp_path, mail_servers, lang
         assert text_of(answer).count(hint) == 1
         other = await reply(answer, "And the pegs?")
         assert (other.msg, other.wants_person) == ("And the pegs?", False)
-        request = await reply(answer, label)
-        assert (request.msg, request.wants_person) == (label, True)
+        request = await reply(answer, f"Hello,\n\n{label}\n\nThanks,\nAnn")
+        assert request.wants_person
 
         # In a person's topic, its answer is interim, but no notice to many.
         await shop.store.write(

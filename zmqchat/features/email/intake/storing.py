@@ -177,7 +177,7 @@ def _make_drafts(
     )
     drafts = incoming.to_drafts(config.support.account)
     drafts[0] = replace(drafts[0], first_message=arrival.to_first_message()._replace(fields=fields))
-    if not placement.answer and is_person_label(arrival.mail.text):
+    if not placement.answer and any(map(is_person_label, arrival.mail.text.splitlines())):
         drafts = [one if one.file else replace(one, wants_person=True) for one in drafts]
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
