@@ -4,8 +4,9 @@ import math
 import statistics
 from collections.abc import Collection, Mapping
 
-from tests.model.driver import View
+from tests.model.driver import TurnView, View
 from tests.model.record import BOT, Record
+from tests.model.turn import MAX_WORK_MS
 
 TYPING_MS = 4_000  # pages repeat the typing event at this interval
 
@@ -41,6 +42,17 @@ def check_state(record: Record, view: View) -> None:
     """Check that a conversation is waiting, done or snoozed only for a recorded reason."""
     expected = (record.is_waiting, record.is_done, record.is_snoozed)
     require(view[:3] == expected, "wrong state", view, f"expected {expected}")
+
+
+def check_turn(record: Record, view: TurnView, now_ms: int) -> None:
+    """Check whose turn it is, and that a bot which has died holds nobody for long."""
+    turn = record.turn
+    require(view.is_persons or not turn.is_persons, "a bot has a person's topic", turn)
+    require(turn.may_be_persons or not view.is_persons, "a topic is a person's for no reason", turn)
+    if view.bot_until_ms > now_ms or view.is_reserved:
+        require(record.is_waiting and not view.is_persons, "a bot works on nothing", view)
+        limit_ms = min(turn.bot_until_ms, view.waiting_since_ms + MAX_WORK_MS)
+        require(now_ms < view.bot_until_ms <= limit_ms, "a bot outlasts its time", view, limit_ms)
 
 
 def check_timer(

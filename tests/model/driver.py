@@ -57,6 +57,7 @@ from zmqchat.settings import editing
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.accounts import teams as memberships
 from zmqchat.store.cases import (
+    bot_work,
     case_entries,
     case_events,
     cases,
@@ -88,7 +89,7 @@ from zmqchat.store.outbound import answer_mails, channel_answers, event_queue
 from zmqchat.web.api.desk import CaseActionRequest
 from zmqchat.web.api.messages import NewMessage
 
-__all__ = ["Driver", "Refused", "View"]
+__all__ = ["Driver", "Refused", "TurnView", "View"]
 
 ADMIN = "root"
 START = datetime.datetime(2030, 1, 7, 9, tzinfo=datetime.UTC)
@@ -105,6 +106,15 @@ class View(NamedTuple):
     assignee: str | None
     team: str | None
     last_seq: int
+
+
+class TurnView(NamedTuple):
+    """Whose turn the desk shows."""
+
+    is_persons: bool = False
+    is_reserved: bool = False  # whether agents' lists leave it out
+    bot_until_ms: int = 0
+    waiting_since_ms: int = 0
 
 
 class _SleepCounter(selectors.DefaultSelector):
@@ -190,7 +200,14 @@ class Driver:
         request = Send(text, author, receiver, f"m{self.now_ms}", route=Route(team=team))
         send = self._node.scheduled.send(request, self._identity(author), due_ms, **options)
         receipt = self._run(send)
+        for task in asyncio.all_tasks(self._loop):
+            if task.get_coro().__name__ == "_close_confirmed":
+                self._run(task)
         return receipt.message and receipt.message.seq
+
+    def send_as_bot(self, customer: str, *, seq: int | None, quoted: int | None) -> int:
+        request = Send("See our FAQ.", BOT, customer, f"m{self.now_ms}", reply_to=quoted, seq=seq)
+        return self._run(self._node.scheduled.send(request, self._identity(BOT))).message.seq
 
     def add_customer(self, customer: str) -> None:
         self._write(accounts.save_customer, customer, customer)
@@ -311,9 +328,11 @@ class Driver:
 
         def receive(transactions) -> int:
             with transactions.write() as now_ms:
-                seq = self._store.append_in_transaction(now_ms, [draft])[0].message.seq
-                routes.add(transactions.database, now_ms, customer, seq, route)
-                return seq
+                (stored,) = self._store.append_in_transaction(now_ms, [draft])
+                routes.add(transactions.database, now_ms, customer, stored.message.seq, route)
+            if stored.is_confirmation:
+                bot_work.close_confirmed(transactions, customer)
+            return stored.message.seq
 
         self._write(customer_profile.update, customer, {"email": route.to})
         return self._write(receive)
@@ -395,7 +414,8 @@ class Driver:
         fields["seen_version"] = row.case_version if row else None
         request = event(Author(agent, agent), **fields)
         self._run(self._node.cases.act(self._identity(agent), customer, request))
-        self.actions.append((customer, request))
+        if (agent, action) != (BOT, "Take"):  # a bot repeats that to get more time
+            self.actions.append((customer, request))
 
     def act_without_seq(self, agent: str, customer: str, act: str, **fields) -> None:
         """Apply a request of the REST API."""
@@ -556,6 +576,21 @@ class Driver:
             )
             for state in states
         }
+
+    def turn(self, customer: str) -> TurnView:
+        def read(database) -> TurnView:
+            if (row := topics.find_conversation(database, customer)) is None:
+                return TurnView()
+            page = {"before": None, "limit": 100, "conditions": [bot_work.is_reserved(self.now_ms)]}
+            reserved = conversation_lists.list_waiting(database, **page)
+            return TurnView(
+                case_entries.read_case(database, customer).for_person is True,
+                customer in [head.conversation for head in reserved],
+                row.bot_until or 0,
+                row.waiting_since or 0,
+            )
+
+        return self._read(read)
 
     def messages(self, customer: str, after_seq: int = 0) -> dict[int, str]:
         page = self._read(conversations.read_page, customer, after=after_seq)

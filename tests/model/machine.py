@@ -17,6 +17,7 @@ from tests.model.checks import require
 from tests.model.driver import ADMIN, Refused, View
 from tests.model.record import BOT, DAY_MS, Message, Record, Scheduled
 from tests.model.shop import AGENTS, RETENTION_DAYS, ShopModel
+from tests.model.turn import TAKE_MS
 from zmqchat.protocol.cases import ClosingReason
 from zmqchat.store.db.clock import TOLERANCE_MS
 
@@ -138,6 +139,10 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if step is None or self.staff.get(step.arguments.get("by")) == "disabled":
             return
         self.product.now_ms += 1000
+        is_by_bot = step.arguments.get("by") == BOT
+        if not (is_by_bot or step.name.startswith(("customer_", "bot_", "article_", "time_"))):
+            for record in self.records.values():
+                record.turn.may_be_persons = True
         try:
             getattr(self, step.name)(**step.arguments)
         except Refused, NothingToDo:
@@ -172,8 +177,15 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         record = self.records[customer]
         record.messages.append(Message(seq, kind, customer, self.now_ms, self.now_ms))
         # Whether a thank-you needs attention is the product's choice.
-        if kind == "question" or self.product.views()[customer].is_waiting:
+        view = self.product.views()[customer]
+        if kind == "question" or view.is_waiting:
             record.ask(self.now_ms)
+        elif view.is_done and not record.is_done:
+            is_owed = record.is_waiting or record.is_snoozed or record.scheduled
+            authors = [answer.author for answer in record.standing("answer")]
+            is_solved = authors[-1:] == [BOT] and not (is_owed or record.turn.is_persons)
+            require(is_solved, "thanks closed a topic that no bot has solved", record)
+            record.close(self.now_ms, None)
 
     @event(2, customer=customers)
     def customer_asks_for_person(self, customer):
@@ -181,6 +193,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         record.messages.append(Message(seq, "question", customer, self.now_ms, self.now_ms))
         record.ask(self.now_ms)
         record.person_asked_ms = self.now_ms
+        record.turn.give_to_person()
 
     @event(3, customer=customers)
     def page_freezes_or_closes(self, customer):
@@ -257,14 +270,87 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if is_mailed:
             self.product.confirm_delivery(customer, [seq])
         answer = Message(seq, "answer", by, self.now_ms, self.now_ms, is_mailed=is_mailed)
-        record = self.records[customer]
-        if self.product.is_interim(customer, seq):
-            require(by == BOT and record.person_asked_ms, "an answer does not count", answer)
+        self._note_message(customer, answer)
+
+    def _note_message(self, customer: str, answer: Message, *, quotes_older: bool = False) -> None:
+        record, by_bot = self.records[customer], answer.author == BOT
+        if self.product.is_interim(customer, answer.seq):
+            has_cause = by_bot and (record.turn.may_be_persons or quotes_older)
+            require(has_cause, "an answer does not count", answer)
             answer.is_withdrawn = True  # it never stands
             record.messages.append(answer)
         else:
-            require(by != BOT or not record.wants_person, "a bot replaced a person", answer)
+            require(not (by_bot and record.turn.is_persons), "a bot replaced a person", answer)
+            require(not (quotes_older and record.is_waiting), "a quote ended a newer wait", answer)
             self.note_answer(customer, answer)
+
+    # A careless bot, which does anything at any time. It dies by doing nothing more.
+
+    @event(6, when=lambda record: record.is_waiting, customer=customers)
+    def bot_takes(self, customer):
+        record, before = self.records[customer], self.product.views()
+        self.product.act(BOT, customer, "Take")
+        require(not record.turn.is_persons, "a bot took a person's topic", record.turn)
+        require(self.product.views() == before, "a bot's take changed a case", before)
+        record.turn.allow_bot(self.now_ms + TAKE_MS)
+
+    @event(4, ms=st.sampled_from([2000, 28_000, 28_000, 100_000]))
+    def bot_thinks(self, ms):
+        self.time_passes(ms, JOBS)
+
+    @event(
+        8,
+        customer=customers,
+        missed=st.integers(0, 2),
+        has_seq=st.booleans(),
+        quotes=st.booleans(),
+        twice=seldom,
+    )
+    def bot_answers(self, customer, missed=0, has_seq=False, quotes=False, twice=False):
+        """It has not seen the last ``missed`` messages."""
+        record = self.records[customer]
+        seen = self._pick(record.messages, missed).seq
+        is_late = any(one.author == customer and one.seq > seen for one in record.messages)
+        guards = {"seq": seen if has_seq else None, "quoted": seen if quotes else None}
+        try:
+            seq = self.product.send_as_bot(customer, **guards)
+        except Refused as refused:
+            has_cause = has_seq and (is_late or record.turn.may_be_persons)
+            require(has_cause or record.is_blocked, "a bot was refused for no reason", refused)
+            raise
+        is_unwanted = is_late or record.turn.is_persons
+        require(not (has_seq and is_unwanted), "`seq` let an answer through", seen)
+        answer = Message(seq, "answer", BOT, self.now_ms, self.now_ms)
+        self._note_message(customer, answer, quotes_older=quotes and is_late)
+        if twice:
+            try:
+                repeated = self.product.send_as_bot(customer, **guards)
+            except Refused:
+                repeated = None
+            require(repeated == seq, "a repeated answer failed, or was stored", answer)
+
+    @event(2, customer=customers, is_guarded=st.booleans())
+    def bot_hands_over(self, customer, is_guarded=False):
+        record = self.records[customer]
+        self.product.act(BOT, customer, "MarkUnanswered", is_guarded=is_guarded)
+        is_needless = record.turn.is_persons or record.is_done
+        require(not (is_guarded and is_needless), "`seq` let a handover through", record.turn)
+        self._note_unanswered(record)
+
+    @event(4, customer=customers, action=st.sampled_from(["Close", "Close", "Snooze", "Block"]))
+    def bot_puts_aside(self, customer, action):
+        record = self.records[customer]
+        if action == "Block" and record.is_blocked:
+            raise NothingToDo
+        self.product.act(BOT, customer, action)
+        is_hidden = record.is_waiting or record.is_snoozed or action == "Snooze"
+        require(not (record.turn.is_persons and is_hidden), "a bot replaced a person", action)
+        if action == "Snooze":
+            record.snooze(self.now_ms, None)
+        else:
+            (record.close if action == "Close" else record.block)(self.now_ms, BOT)
+
+    # Notices, and what becomes of answers.
 
     @event(
         3,
@@ -498,6 +584,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self.product.act(by, customer, "Snooze", until=until_ms, seq=seen)
         self._check_was_read(record, seen)
         record.snooze(self.now_ms, until_ms)
+        record.turn.give_to_person()
 
     @event(3, by=people, customer=customers, act=st.sampled_from(["done", "snooze", "block"]))
     def act_without_seq(self, by, customer, act):
@@ -514,6 +601,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             record.close(self.now_ms, by)
         elif act == "snooze":
             record.snooze(self.now_ms, None)
+            record.turn.give_to_person()
         else:
             record.block_spam(self.now_ms, by)
 
@@ -531,6 +619,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         record = self.records[customer]
         if action == "UndoSpam" and record.is_blocked_as_spam:
             record.unblock(self.now_ms)
+        if record.is_done or action == "Take":
+            record.turn.give_to_person()
         record.reopen_by_agent(self.now_ms)
         record.is_handover_closed = False
         if action in ("Take", "GiveBack"):
@@ -543,6 +633,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self.product.act(by, customer, "Give", to=to, team=team if team in self.teams else None)
         record = self.records[customer]
         record.hand_over(self.now_ms, to)
+        record.turn.give_to_person()
         record.handover = None if to in (None, by) else (to, self.now_ms)
         if to == by:  # the same as taking it
             record.chosen_assignee, record.is_taken = (by if by in self.present else None), True
@@ -559,8 +650,12 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if action == "MarkUrgent":
             self.records[customer].mark_urgent(self.now_ms)
         elif action == "MarkUnanswered":
-            self.records[customer].demanded_ms.append(self.now_ms)
-            self.records[customer].mark_unanswered(self.now_ms)
+            self._note_unanswered(self.records[customer])
+
+    def _note_unanswered(self, record: Record) -> None:
+        record.demanded_ms.append(self.now_ms)
+        record.mark_unanswered(self.now_ms)
+        record.turn.give_to_person()
 
     @event(1, by=people, customer=customers)
     def toggle_block(self, by, customer):
@@ -792,6 +887,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
                 self._check_after_set_back(customer, views[customer])
             else:
                 checks.check_state(record, views[customer])
+                checks.check_turn(record, self.product.turn(customer), self.now_ms)
         if self.was_set_back:
             require(min(self.product.wait_durations(), default=0) >= 0, "a wait is negative")
             return

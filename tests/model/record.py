@@ -7,6 +7,8 @@ so times also give the order of events.
 import dataclasses
 import math
 
+from tests.model.turn import GRACE_MS, Turn
+
 BOT = "bot"
 DAY_MS = 86_400_000
 
@@ -108,6 +110,7 @@ class Record:
     edited_ms: int = 0  # when the customer last changed a message
     undelivered_ms: int | None = None  # when a failed answer last queued the customer
     person_asked_ms: int = 0
+    turn: Turn = dataclasses.field(default_factory=Turn)
     imported_ms: int = 0  # the time of the first message, if that was imported
     # When it last got an unanswered duplicate, and its own wait then.
     before_duplicate: tuple[int, int | None] = (0, None)
@@ -195,6 +198,10 @@ class Record:
     def ask(self, now_ms: int, edited: Message | None = None) -> None:
         """Note a message or an edit of the customer that needs an answer."""
         self.asked_ms[now_ms] = edited.sent_ms if edited else now_ms
+        if not edited:
+            if self.is_done:
+                self.turn.begin_topic(now_ms)
+            self.turn.allow_bot(now_ms + GRACE_MS)
         if self.is_done and self.topic_ended_ms:
             self.previous_topic_ms, self.topic_ms = self.topic_ms, now_ms
         self.start_wait(now_ms)
@@ -202,6 +209,8 @@ class Record:
     def answer(self, answer: Message) -> None:
         """End the wait, or only its part before the questions that a scheduled answer missed."""
         self.messages.append(answer)
+        if answer.author != BOT:
+            self.turn.answer_by_agent(answer.sent_ms, is_done=self.is_done)
         queued = [ms for ms in self.queued_ms if ms > answer.written_ms]
         missed_ms = min(filter(None, [self._first_missed_ms(answer), *queued]), default=None)
         promised_ms = answer.scheduled_ms or answer.written_ms
@@ -318,6 +327,7 @@ class Record:
         self._end_wait(now_ms, closed_as="thanks" if is_thanks else "done", closed_by=agent)
         self.is_done, self.snoozed_until_ms, self.is_handover_closed = True, None, True
         self.closed_by_person_ms = now_ms if agent else None
+        self.turn.end_topic()
         self.is_blocked_as_spam = False
 
     def _waits_with_thanks(self) -> bool:

@@ -55,6 +55,7 @@ class ShopModel:
                 record.forget_before(self.now_ms - RETENTION_DAYS * DAY_MS)
                 if record.may_expire and new.is_done:
                     record.is_done, record.chosen_assignee = True, None
+                    record.turn.end_topic()
                     continue
             checks.check_timer(job, record, old, new, self.now_ms, self.staff)
             if old.assignee != new.assignee:

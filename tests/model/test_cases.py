@@ -113,7 +113,24 @@ REOPEN = step("reopen_or_take", by="anna", action="Reopen")
 FREEZE = step("page_freezes_or_closes")
 BLIND_NOTICE = step("bot_sends_notice", can_read=False)
 BLIND_CLOSE = step("act_without_seq", by="root", act="done")
+ASK = step("customer_writes", kind="question")
+BOT_TAKES = step("bot_takes")
+BOT_THINKS = Step("bot_thinks", {"ms": 28_000})
+BOT_HANDS_OVER = step("bot_hands_over")
 STORIES = {
+    "a bot hangs, and dies": [*[BOT_TAKES, BOT_THINKS] * 4, BOT_TAKES, BOT_THINKS, ASK, LATER],
+    "a bot answers late, and twice": [
+        *(BOT_TAKES, ASK, step("bot_answers", missed=1, quotes=True), BOT_THINKS),
+        *(step("bot_answers", has_seq=True, twice=True), BY_BOT, THANKS, ASK),
+    ],
+    "a bot talks over an agent": [BOT_TAKES, ANSWER, ASK, BY_BOT, CLOSE, ASK, BY_BOT, LATER],
+    "a bot returns a day later": [ANSWER, CLOSE, EXPIRY, ASK, BOT_TAKES, BY_BOT, THANKS],
+    "a bot hands over, and goes on": [BY_BOT, BOT_HANDS_OVER, BY_BOT, BOT_HANDS_OVER, ANSWER],
+    "a bot withdraws an old answer": [BY_BOT, *[BOT_THINKS] * 4, ASK, BOT_TAKES, WITHDRAW],
+    "a bot snoozes and closes": [
+        *(step("bot_puts_aside", action="Snooze"), ASK, step("bot_puts_aside", action="Close")),
+        *(REOPEN, BY_BOT, ANSWER, step("bot_puts_aside", action="Close")),
+    ],
     "a frozen page gets e-mails": [FREEZE, LATER, ANSWER, LATER, MAIL, BY_BOT, FREEZE, LATER],
     "a program without read": [BLIND_NOTICE, SNOOZE, BLIND_NOTICE, LATER, ANSWER, BLIND_CLOSE],
     "an answer is withdrawn after a set-back": [SET_BACK, THANKS, PERSON, ANSWER, WITHDRAW],
@@ -315,6 +332,13 @@ def test_a_question_waits_in_a_case_that_started_as_done(new_sqlite):
 def test_a_program_without_seq_leaves_a_question_waiting(new_sqlite, act):
     with pytest.raises(AssertionError, match=r"^refused: .*act_without_seq"):
         tell(new_sqlite(), [step("act_without_seq", by="root", act=act)])
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("action", ["Close", "Snooze", "Block"])
+def test_a_bot_leaves_a_persons_customer_waiting(new_sqlite, action):
+    with pytest.raises(AssertionError, match=r"^refused: .*bot_puts_aside"):
+        tell(new_sqlite(), [BOT_HANDS_OVER, step("bot_puts_aside", action=action)])
 
 
 def test_a_forward_is_handed_over_with_its_source(new_sqlite):
