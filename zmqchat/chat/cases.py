@@ -28,6 +28,7 @@ from zmqchat.protocol.cases import (
     Entry,
     Rating,
     Status,
+    Turn,
 )
 from zmqchat.protocol.client_events import Rate, Role
 from zmqchat.protocol.client_frames import (
@@ -258,18 +259,30 @@ class Cases:
 
     def send_turn(self, session: Session, case: Case) -> None:
         """Send a customer whose turn it is, if that has changed."""
-        now_ms = self._store.time.now_ms()
         version, *known = session.turn
-        has_bot = now_ms < self._store.rules.bots_answer_until_ms or self.has_built_in_bot()
-        if case.version < version or not (has_bot or version):
+        if case.version < version or not (version or case.bot_until or self._has_bot()):
             return
-        topic = "done" if case.status is Status.DONE else "person" if case.for_person else "bot"
-        until = case.bot_until or ""
-        session.turn = (case.version, topic, until)
-        if known != [topic, until]:
-            until_ms = round(datetime.fromisoformat(until).timestamp() * 1000) if until else 0
-            is_working = turn_rules.is_working(until_ms, now_ms)
-            session.push(turn_frame(topic, until_ms - now_ms if is_working else 0))
+        turn, until = self._describe_turn(case), case.bot_until or ""
+        session.turn = (case.version, turn.topic, until)
+        if known != [turn.topic, until]:
+            session.push(turn_frame(turn))
+
+    async def read_turn(self, customer: str) -> Turn | None:
+        """Return whose turn it is, or None without a bot or a conversation."""
+        state = (await self._heads.read(customer))[0] if self._has_bot() else None
+        return None if state is None else self._describe_turn(state.case)
+
+    def _has_bot(self) -> bool:
+        now_ms = self._store.time.now_ms()
+        return now_ms < self._store.rules.bots_answer_until_ms or self.has_built_in_bot()
+
+    def _describe_turn(self, case: Case) -> Turn:
+        now_ms, until = self._store.time.now_ms(), case.bot_until
+        until_ms = round(datetime.fromisoformat(until).timestamp() * 1000) if until else 0
+        bot_ms = until_ms - now_ms if turn_rules.is_working(until_ms, now_ms) else 0
+        if case.status is Status.DONE:
+            return Turn("done", bot_ms)
+        return Turn("person" if case.for_person else "bot", bot_ms)
 
     def close_confirmed(self, customer: str) -> None:
         self._tasks.spawn(self._close_confirmed(customer))

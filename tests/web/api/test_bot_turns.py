@@ -109,3 +109,5 @@ async def test_the_customer_learns_whose_turn_it_is(tmp_path, db):
         assert (closing["kind"], closing["reason"], closing["to"]) == ("done", "solved", "faq")
         await ask(shop, "talk to a person!")
         await expect(carl, "person", False)
+        poll = await shop.call("/api/conversations/carl/poll", {}, "carl")
+        assert poll["turn"] == {"topic": "person", "botMs": 0}

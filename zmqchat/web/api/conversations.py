@@ -8,6 +8,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, InvalidField, Refused
+from zmqchat.protocol.cases import Turn
 from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number, Position, Role
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
@@ -362,6 +363,7 @@ class PollResult(msgspec.Struct, rename="camel"):
     desk_here: bool
     database_epoch: str
     time: int
+    turn: Turn | msgspec.UnsetType = msgspec.UNSET  # as in TURN; only if a bot can answer
 
 
 class PollHandler(ApiHandler):
@@ -414,6 +416,7 @@ class PollHandler(ApiHandler):
             desk_here=await services.chat.desk_status.is_here_for_customer(name),
             database_epoch=services.database_epoch,
             time=now_ms,
+            turn=await services.chat.cases.read_turn(name) or msgspec.UNSET,
         )
         await self.respond_large(result)
 
