@@ -117,7 +117,11 @@ def test_a_disconnected_service_stays_so(settings, section, change, is_on):
 
 @pytest.mark.parametrize(
     ("saved", "later", "restored"),
-    [("always", "off", "off"), ("always", "when_away", "off"), ("when_away", "always", "when_away")],
+    [
+        ("always", "off", "off"),
+        ("always", "when_away", "off"),
+        ("when_away", "always", "when_away"),
+    ],
 )
 def test_first_answers_that_were_restricted_stay_off(settings, saved, later, restored):
     settings.save(CardId("assist"), url="https://model.example/", model="m", first_answers=saved)

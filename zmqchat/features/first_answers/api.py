@@ -35,7 +35,7 @@ class FirstAnswersStatus(msgspec.Struct, rename="camel"):
     sites_with_articles: list[str]
     obstacle: Obstacle | Literal["restore_hold"] | None
     until: int | None
-    requests_today: int
+    answers_today: int
 
 
 class TrialQuestion(msgspec.Struct, forbid_unknown_fields=True):
@@ -78,7 +78,7 @@ class FirstAnswersStatusHandler(ApiHandler):
                 sites_with_articles=[site.name for site in sites],
                 obstacle="restore_hold" if is_held else status.obstacle,
                 until=None if is_held else status.until_ms,
-                requests_today=status.requests_today,
+                answers_today=status.answers_today,
             )
         )
 

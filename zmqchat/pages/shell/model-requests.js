@@ -27,5 +27,10 @@ const FAILURES = {
 export function describeModelError(error) {
   if (error instanceof Refused && error.data?.reason === "too_long") return t("assist.too_long");
   if (!(error instanceof Refused && error.code === "service_failed")) return describeError(error);
-  return t(FAILURES[error.data?.reason ?? "timeout"] ?? "assist.needs_admin");
+  return describeModelFailure(error.data?.reason ?? "timeout");
+}
+
+/** @param {string} reason */
+export function describeModelFailure(reason) {
+  return t(FAILURES[reason] ?? "assist.needs_admin");
 }

@@ -13,6 +13,7 @@ import { currentLocale, t } from "../../ui/i18n.js";
 import { makePasswordField } from "../password-field.js";
 import { makeDeliveryResult } from "../problems.js";
 import { advanced, settingField } from "../setting.js";
+import { makeFirstAnswers } from "./first-answers.js";
 import { explainLocalAddress, makeServiceCard } from "./service-card.js";
 
 /** @type {Readonly<Record<string, import("../../ui/i18n.js").Key>>} by the reason of a failure */
@@ -37,7 +38,7 @@ const WARNINGS = {
 export function makeAssistCard(card) {
   const number = () => textControl({ inputMode: "numeric" });
   const { status, usage, reload } = watchStatus(card);
-  return makeServiceCard(card, {
+  const element = makeServiceCard(card, {
     title: `${t("assist.title")} · ${t("pages.assist")}`,
     intro: t("assist_card.intro"),
     exampleUrl: "https://ai.example/v1",
@@ -53,6 +54,8 @@ export function makeAssistCard(card) {
     status,
     test,
   });
+  element.append(makeFirstAnswers(card));
+  return element;
 
   /** @param {AbortSignal} signal */
   async function test(signal) {
