@@ -16,6 +16,9 @@ from zmqchat.features.email.letters import draft_expiry, drafting, rows, version
 from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.email.text import sent_texts
+from zmqchat.features.first_answers import api as trials
+from zmqchat.features.first_answers import attempts, bot, choosing, passages, recent_questions
+from zmqchat.features.first_answers import limits as first_answers
 from zmqchat.features.help_centre import search as help_search
 from zmqchat.features.importing.loading import agents, staging
 from zmqchat.features.importing.runs import uploads
@@ -63,6 +66,7 @@ from zmqchat.store.accounts import api_tokens, devices, factors, passwords, pict
 from zmqchat.store.cases import case_rules
 from zmqchat.store.messages import edits, list_filters, mail_limit
 from zmqchat.store.outbound import answer_mails
+from zmqchat.timeouts import scaled
 from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api
@@ -298,6 +302,26 @@ SECTIONS = {
         "value in an order": f"{_chars(orders.MAX_VALUE_CHARS)}; the node shortens it",
         "link in an order": f"{_chars(orders.MAX_URL_CHARS)}; a longer one is left out",
         "concurrent order lookups per node": f"{shop.MAX_CONCURRENT}",
+    },
+    "First answers": {
+        "passage": f"{_size(passages.MAX_PASSAGE_BYTES)}; of a longer one, the customer gets the"
+        " article's link",
+        "question": f"{_chars(choosing.MAX_QUESTION_CHARS)}; a longer one goes to a person",
+        "first answers per topic": f"{attempts.MAX_ANSWERS}, within its first"
+        f" {attempts.MAX_MESSAGES} messages",
+        "wait for the model": f"{bot.TIMEOUT_S / scaled(1):.0f} s, and"
+        f" {trials.TRIAL_TIMEOUT_S:.0f} s in a trial; at most `assist.timeout_s`",
+        "unread answer": f"{attempts.UNREAD_MS // 60_000} minutes; then the customer waits again",
+        "customers' questions per day": "until four fifths of `assist.daily_limit` are used",
+        "customers' questions per hour": "a quarter of `assist.daily_limit`",
+        "questions of one customer": f"{first_answers.REQUESTS_PER_CUSTOMER} in 24 hours",
+        "errors in a row": f"{first_answers.ERRORS_BEFORE_PAUSE}; then people answer for"
+        f" {first_answers.PAUSE_MS // 60_000} minutes",
+        "concurrent questions per node": f"{endpoint.MAX_ACTIONS_PER_CHARGE}; further ones go to a"
+        " person",
+        "chats for a trial": f"{recent_questions.MAX_QUESTIONS}, from the newest"
+        f" {recent_questions.MAX_CHATS} chats among {recent_questions.MAX_CONVERSATIONS:,}"
+        " conversations",
     },
     "Imports": {
         "uploads in the browser": f"{import_request.MAX_UPLOADS} files, and"
