@@ -10,14 +10,19 @@ from collections import Counter
 from collections.abc import Collection
 from pathlib import Path
 
-from tests.settings.admin import admin_node
+import msgspec
+
+from tests.support.cluster_processes import DEFAULTS
 from tests.tools.suggestions.quality import Sample, read_set
+from zmqchat.config import Config
 from zmqchat.config.sections.assist import AssistConfig
 from zmqchat.features.assist.endpoint import Charge, LanguageModel
 from zmqchat.features.assist.failures import ModelFailure
 from zmqchat.features.first_answers.choosing import Chooser
 from zmqchat.features.first_answers.exam import JOB_NAME, Exam
 from zmqchat.features.help_centre.centres import site_of_chat
+from zmqchat.features.replies import queries
+from zmqchat.node import running
 from zmqchat.web.rest.services import Services
 
 
@@ -25,8 +30,11 @@ async def measure(assist: AssistConfig, path: Path, languages: Collection[str]) 
     replies, samples = read_set(path)
     samples = [one for one in samples if not languages or one.language in languages]
     with tempfile.TemporaryDirectory() as folder:
-        async with admin_node(Path(folder), assist=assist) as admin:
-            node = admin.node
+        nodes, database = [{"name": "n1", "http": "127.0.0.1:0"}], f"sqlite:///{folder}/chat.db"
+        file = {**DEFAULTS, "nodes": nodes, "database": database, "assist": assist}
+        cluster = msgspec.convert(file, Config)
+        async with running(cluster, cluster.nodes[0], None) as node:
+            await node.join()
             await node.jobs.run(JOB_NAME)
             exam = await node.services.component(Exam).read()
             print(f"exam: {exam.state} {exam.cause}".rstrip())
@@ -35,8 +43,7 @@ async def measure(assist: AssistConfig, path: Path, languages: Collection[str]) 
             async with node.services.component(LanguageModel).session(Charge.OWNER) as model:
                 print(f"{len(replies)} articles, {model.max_prompt_tokens} tokens per prompt")
             for name, text in replies.items():
-                article = {"name": name, "texts": {"en": text}, "public": True}
-                await admin.call("/api/replies", article)
+                await node.services.store.write(queries.save, name, {"en": text}, public=True)
             _report([(one, *await _ask(node.services, one)) for one in samples])
 
 
