@@ -32,7 +32,8 @@ STORIES = {
     "ask urgent bot solved": "waiting",
     "ask bot bot_snooze solved": "waiting",
     "ask bot type solved": "open",
-    "ask bot schedule solved": "open",
+    "ask bot schedule solved": "waiting",
+    "ask bot bot_schedule solved": "open",
     "ask bot bot_done solved": "done",
 }
 
