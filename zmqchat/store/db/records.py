@@ -8,7 +8,7 @@ import msgspec
 
 from zmqchat.config.first_message import FirstMessage
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Case, Route
+from zmqchat.protocol.cases import Case, Route, Status
 from zmqchat.protocol.client_events import File, Message, Role
 from zmqchat.protocol.tokens import LinkAccess
 
@@ -73,6 +73,11 @@ class Stored(msgspec.Struct, frozen=True, gc=False):
     duplicate: bool
     case: Case | None = None  # the conversation's case, if this message changed it
     is_confirmation: bool = False  # of a bot's answer; see `bot_work.close_confirmed`
+
+    @property
+    def has_changed_open_case(self) -> bool:
+        """An answer changes a case that is done only by making its topic a person's."""
+        return self.case is not None and self.case.status is not Status.DONE
 
 
 Outcome = Stored | Refused

@@ -173,7 +173,8 @@ def _update_case(
     customer = due.draft.conversation
     seq = stored[0].message.seq
     updates: list[cases.CaseUpdate | None] = []
-    is_undecided = due.written_at is not None and not any(one.case for one in stored)
+    has_ended_wait = any(one.has_changed_open_case for one in stored)
+    is_undecided = due.written_at is not None and not has_ended_wait
     if is_undecided or draft.after_seq is not None:
         updates.append(scheduled_answers.confirm_in_transaction(transactions, now_ms, due, seq))
     if due.written_at is not None and not letter.later:
