@@ -10,6 +10,7 @@ import yaml
 
 from tests.support.client import eventually, until
 from tests.support.processes import ROOT
+from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
 from tests.support.waits import StoredWait, store_waits
 from tests.web.one_node import GENEROUS
@@ -169,6 +170,21 @@ async def test_a_slow_answer_repeats_its_take_until_an_agent_takes_over(bot, ope
         await shop.call("/api/conversations/carl/case", {"act": "take"}, "anna")
         await shop.wait_until_idle()
         assert await shop.answers() == []
+
+
+@pytest.mark.long
+async def test_it_answers_once_another_bot_has_given_up(open_shop):
+    async with open_shop() as shop:
+        shop.people["other"] = await scoped(shop.node, "other", "read", "send", "organise")
+        await shop.write("Hello")
+        await shop.call("/api/conversations/carl/case", {"act": "take"}, "other")
+        take, tries = shop.bot.take, []
+        shop.bot.take = lambda *args: tries.append(args) or take(*args)
+        async with shop.running_bot():
+            await until("a second take", lambda: len(tries) > 1, lambda: tries)
+            await shop.call("/api/conversations/carl/case", {"act": "give_back"}, "other")
+            shop.may_answer.set()
+            await eventually(shop.answers, ["About: Hello"])
 
 
 @pytest.mark.long

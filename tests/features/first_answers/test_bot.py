@@ -7,6 +7,7 @@ import itertools
 import random
 
 import pytest
+from tornado.httpclient import AsyncHTTPClient
 
 from tests.features.first_answers.answering import (
     ARTICLES,
@@ -14,6 +15,7 @@ from tests.features.first_answers.answering import (
     good_model,
     publish,
 )
+from tests.support.accounts import data_of
 from tests.support.client import DESK, V1Client, eventually, identity_of, until
 from tests.support.cluster_processes import ClusterProcesses, with_constants
 from zmqchat.config.sections.data import Masking
@@ -136,6 +138,20 @@ async def test_the_rest_of_a_topic_goes_to_a_person(tmp_path, model, subjects, a
         assert not row.is_for_person
         matcher = shop.services.component(ArticleMatcher)
         assert await matcher.is_declined("zoe", row.waiting_since) == (subjects == ["refunds"])
+
+
+async def test_a_file_goes_to_a_person(tmp_path, model):
+    async with answering(tmp_path, model) as shop:
+        zoe = await shop.connect("zoe")
+        upload = await AsyncHTTPClient().fetch(
+            f"{shop.node.record.url}/api/files/zoe?name=order.txt",
+            method="POST",
+            body="order 42",
+            headers={"Content-Type": "text/plain"},
+        )
+        await shop.ask(zoe, "What about returns?", file=data_of(upload)["id"])
+        await shop.ask(zoe, "What about returns?")
+        assert (await shop.waits("zoe"), model.requests) == (True, [])
 
 
 async def test_quick_messages_get_one_answer(tmp_path, model):

@@ -53,15 +53,14 @@ class FirstAnswers:
             "follow up on first answers",
             self._follow_up,
             lambda: POLL_S,
-            is_needed=lambda: self._may_have_checks or self._is_on(),
+            is_needed=lambda: self._may_have_checks or self.is_on(),
         )
         self._services = services
         self._store = services.store
         self._tasks = Tasks()
         self._working: dict[str, asyncio.Task[None]] = {}  # by customer
         self._may_have_checks = True  # they outlast the setting, and a restart
-        services.chat.delivery.responder = self
-        services.chat.cases.has_built_in_bot = self._is_on
+        services.chat.delivery.set_responder(self)
         services.component(ArticleMatcher).decliners.append(self._has_declined)
         self.follow_up.run_soon()
 
@@ -72,11 +71,11 @@ class FirstAnswers:
     async def stop(self) -> None:
         await self._tasks.cancel()
 
-    def _is_on(self) -> bool:
+    def is_on(self) -> bool:
         return self._services.config.assist.first_answers != "off"
 
     def _may_answer(self) -> bool:
-        return self._is_on() and self._services.component(Exam).is_passed
+        return self.is_on() and self._services.component(Exam).is_passed
 
     def wants(self, session: Session) -> bool:
         if not (self._may_answer() and session.v1) or get_customer_channel(session.user):
@@ -192,10 +191,10 @@ class FirstAnswers:
         )
 
     async def _has_declined(self, customer: str, since: int) -> bool:
-        return self._is_on() and await self._store.read(attempts.has_declined, customer, since)
+        return self.is_on() and await self._store.read(attempts.has_declined, customer, since)
 
     async def _follow_up(self) -> None:
-        was_busy = self._is_on() or bool(self._working)
+        was_busy = self.is_on() or bool(self._working)
         checks = await self._store.read(follow_up.list_next)
         self._may_have_checks = was_busy or bool(checks)
         now_ms = self._services.clock.now_ms()
