@@ -1,9 +1,12 @@
 """The arithmetic of scripts/bench-cluster, and a tiny run."""
 
+import asyncio
+import itertools
 import json
 import subprocess
 import sys
 from collections import defaultdict
+from types import SimpleNamespace
 
 import pytest
 
@@ -18,7 +21,7 @@ from tests.tools.bench.cluster.ageing.table import ageing_table
 from tests.tools.bench.cluster.page_views import find_chromium
 from tests.tools.bench.cluster.scenarios import Plan
 from tests.tools.bench.cluster.storms.figures import subtract_calm, summarize
-from tests.tools.bench.cluster.turns import net_costs
+from tests.tools.bench.cluster.turns import COSTS, Load, net_costs, take_turns
 
 
 def test_the_idle_cost_is_subtracted_but_an_untouched_desks_polls_count():
@@ -30,6 +33,41 @@ def test_the_idle_cost_is_subtracted_but_an_untouched_desks_polls_count():
     assert (costs["total_cpu_ms_each"], costs["cpu_ms_each_per_node"]) == (200, 50)
     assert (costs["cpu_ms_each"], costs["idle_cores"]) == (100, 0.01)
     assert costs["untouched_requests_each"] == 125
+
+
+class LoggedLoad(Load):
+    """Logs when its turns begin and end."""
+
+    def __init__(self, log):
+        self.log, self.ticks = log, itertools.count()
+        super().__init__(
+            SimpleNamespace(
+                shape=SimpleNamespace(nodes=1), read_counters=self.read_counters, read_peaks=dict
+            )
+        )
+
+    async def read_counters(self):
+        names = ("seconds", "generator_cpu_ms", "untouched_requests", "desk_failures")
+        return dict.fromkeys((*COSTS, *names, "desk_connects"), next(self.ticks))
+
+    async def run(self):
+        self.log.append("begin")
+        for _ in range(10):
+            await asyncio.sleep(0)
+        self.log.append("end")
+        return 1
+
+    async def finish(self):
+        pass
+
+
+@pytest.mark.parametrize(
+    ("together", "run"), [(False, "begin end begin end"), (True, "begin begin end end")]
+)
+async def test_builds_take_turns_unless_they_run_together(together, run):
+    log = []
+    await take_turns([LoggedLoad(log), LoggedLoad(log)], runs=2, idle_s=0, together=together)
+    assert log == 2 * run.split()
 
 
 def test_a_desk_costs_the_difference_between_two_installations():

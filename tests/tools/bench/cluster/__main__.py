@@ -54,6 +54,7 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 @click.option("--alone", is_flag=True, help="Measure no other build.")
 @click.option("--all-large", is_flag=True, help="Give the other build the 500 desks too.")
 @click.option("--peers", is_flag=True, help="Add the Node.js chats to steady.")
+@click.option("--together", is_flag=True, help="Run the builds at the same time, except in storms.")
 @click.option("--runs", type=click.IntRange(1), help="Number of alternations. [3]")
 @click.option("--seconds", type=click.FloatRange(0.1), help="Minimum length of a turn. [3]")
 @click.option("--nodes", type=click.IntRange(1), help="Of a cluster with working agents. [4]")

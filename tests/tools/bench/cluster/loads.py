@@ -1,4 +1,4 @@
-"""The loads that come from desks and their customers. Every build gets the same schedule."""
+"""The loads that come from desks and their customers. Every build gets the same work."""
 
 import asyncio
 import itertools
@@ -30,7 +30,7 @@ class PacedLoad(Load):
         super().__init__(installation)
         self._count = count
         self._rate = rate
-        self._random = random.Random(1)
+        self._random = random.Random(installation.build.name)  # or their starts would collide
 
     async def _pace(self, work: Callable[[int], Awaitable[None]]) -> int:
         async def start(number: int) -> None:

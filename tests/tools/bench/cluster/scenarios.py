@@ -8,6 +8,8 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor
+from itertools import repeat
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -63,6 +65,7 @@ class Plan(NamedTuple):
     warm_up: int = Settings().warm_up  # messages before ``steady`` and ``burst``
     all_large: bool = False
     peers: bool = False
+    together: bool = False  # instead of taking turns
     profile: Path | None = None
     storms: StormPlan = StormPlan()
     ageing: AgeingPlan = AgeingPlan()
@@ -145,12 +148,14 @@ class ClusterBench:
     def _relay(self, name: str, builds: list[Build]) -> None:
         settings = Settings(seconds=self._plan.seconds, warm_up=self._plan.warm_up)
         measured: dict[str, list[Figures]] = {build.label(name): [] for build in builds}
-        for _ in self.runs:
-            for build in builds:
-                self._log(f"measuring {build.label(name)}")
-                found = scenarios.SCENARIOS[name](settings._replace(build=build), self._folder)
-                measured[build.label(name)].append(found[name])
-            builds.reverse()
+        self._log(f"measuring {', '.join(measured)}")
+        with ProcessPoolExecutor(len(builds) if self._plan.together else 1) as generators:
+            for _ in self.runs:
+                each = [settings._replace(build=build) for build in builds]
+                results = generators.map(scenarios.SCENARIOS[name], each, repeat(self._folder))
+                for build, found in zip(builds, results, strict=True):
+                    measured[build.label(name)].append(found[name])
+                builds.reverse()
         self._record(measured)
 
     async def _run_with_desks(self, name: str) -> None:
@@ -302,7 +307,9 @@ class ClusterBench:
             for label, load in by_label.items():
                 if plan.profile and load.installation.build == CHECKOUT:
                     stack.enter_context(_profile(load.installation, plan.profile / f"{label}.txt"))
-            found = await take_turns(list(by_label.values()), plan.runs, idle_s)
+            found = await take_turns(
+                list(by_label.values()), plan.runs, idle_s, together=plan.together
+            )
         self._record(dict(zip(by_label, found, strict=True)))
 
     def _record(self, measured: dict[str, list[Figures]]) -> None:

@@ -9,7 +9,7 @@ from tests.tools.bench.cluster.people import People
 from tests.tools.bench.load import Figures
 from tests.tools.bench.relay import percentiles
 
-_COSTS = ("cpu_ms", "database_cpu_ms", "statements", "desk_requests", "desk_bytes")
+COSTS = ("cpu_ms", "database_cpu_ms", "statements", "desk_requests", "desk_bytes")
 
 
 class Load:
@@ -34,11 +34,17 @@ class Load:
         """Disconnect the customers."""
 
 
-async def take_turns(loads: Sequence[Load], runs: int, idle_s: float) -> list[list[Figures]]:
-    """Return the figures of each run, by load."""
-    turn = asyncio.Lock()  # first in, first out
+async def take_turns(
+    loads: Sequence[Load], runs: int, idle_s: float, *, together: bool = False
+) -> list[list[Figures]]:
+    """Return the figures of each run, by load.
+
+    Loads that run ``together`` share the machine's changes of speed, which cancel out in a ratio.
+    """
+    alone = asyncio.Lock()  # first in, first out
+    turn = asyncio.Barrier(len(loads)) if together else alone
     try:
-        await asyncio.gather(*(_warm_up(load, turn) for load in loads))
+        await asyncio.gather(*(_warm_up(load, alone) for load in loads))
         return await asyncio.gather(*(_measure(load, turn, runs, idle_s) for load in loads))
     finally:
         for load in loads:
@@ -51,7 +57,9 @@ async def _warm_up(load: Load, turn: asyncio.Lock) -> None:
     await load.finish()
 
 
-async def _measure(load: Load, turn: asyncio.Lock, runs: int, idle_s: float) -> list[Figures]:
+async def _measure(
+    load: Load, turn: asyncio.Lock | asyncio.Barrier, runs: int, idle_s: float
+) -> list[Figures]:
     """The time spent waiting for a turn gives the idle cost."""
     read = load.installation.read_counters
     idle = Counter[str]()
@@ -75,7 +83,7 @@ async def _measure(load: Load, turn: asyncio.Lock, runs: int, idle_s: float) -> 
 def net_costs(used: Figures, idle: Figures, units: int, nodes: int) -> Figures:
     """The cost per unit, less what an idle cluster uses in the same time."""
     per_s = {name: value / idle["seconds"] for name, value in idle.items()}
-    net = {name: used[name] - per_s[name] * used["seconds"] for name in _COSTS}
+    net = {name: used[name] - per_s[name] * used["seconds"] for name in COSTS}
     return {
         "count": units,
         **{f"{name}_each": cost / units for name, cost in net.items()},
