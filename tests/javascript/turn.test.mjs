@@ -78,6 +78,18 @@ test("a bot works from the question until its latest deadline", () => {
   assert.deepEqual([turn.isBotWorking, onChanged.mock.callCount()], [false, 1]);
 });
 
+test("a bot types only beyond the grace, until its deadline or a silent reconnect", () => {
+  turn.set({ topic: "bot", botMs: 2500 });
+  assert.ok(!turn.isBotTyping);
+  for (const end of [() => tick(30_000), () => turn.connected()]) {
+    turn.set({ topic: "bot", botMs: 30_000 });
+    assert.ok(turn.isBotTyping);
+    end();
+    tick(1000);
+    assert.ok(!turn.isBotTyping);
+  }
+});
+
 test("nothing waits without bots, or in a person's topic", () => {
   turn.onQuestion();
   assert.ok(!turn.isBotWorking);

@@ -197,7 +197,9 @@ def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
     wait_until(gets_grace, "the node to know of the bot", state=str, every_s=0.5)
     page.evaluate(WATCH_SHOWN)
     ask_and_take(QUESTION)
+    expect(page.locator("#typing")).to_have_text("Support is typing…")
     bot("messages", receiver=user, msg="Within 30 days.", clientId="first")
+    expect(page.locator("#typing")).to_be_empty()
     expect(visitor.bubble("Within 30 days.").locator(".author")).to_have_text("Mia · Automatic")
     expect(buttons).to_have_text(["That solved it", "Talk to a person"])
     is_accessible(page)
@@ -219,6 +221,7 @@ def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
     expect(buttons).to_have_text(["That solved it", "Talk to a person"])
     press(page, "That solved it")
     visitor.sees("That solved it")
+    expect(page.locator("#log").get_by_text("Glad that helped.")).to_be_visible()
     expect(buttons).to_have_count(0)
 
     ask_and_take("Do you ship to Peru?")
@@ -234,3 +237,14 @@ def test_a_bot_comes_first_and_leaves_the_way_to_a_person(windows, shop):
     with page.expect_download() as saved:
         press(page, "Download this conversation")
     assert saved.value.path().read_text(encoding="utf-8").count("Mia · Automatic: ") == 3
+
+    page = windows.page(f"{shop.urls[0]}/?site=shop")
+    visitor = CustomerPage(page)
+    expect(visitor.box).to_be_visible()
+    user = visitor.identity["user"]
+    ask_and_take("Do you ship to Chile?")
+    bot("messages", receiver=user, msg="Perhaps.", clientId="fourth")
+    press(page, "Talk to a person")
+    expect(visitor.bubble("Talk to a person")).to_contain_text("Asked for a person · Sent")
+    expect(page.locator("#follow-up")).to_contain_text("We're closed until")
+    expect(page.locator("#address")).to_be_visible()

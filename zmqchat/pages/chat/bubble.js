@@ -136,7 +136,7 @@ export function storedEntry(message, view) {
     date: new Date(message.createTime),
     state: "stored",
     isRead: message.sender === side && message.seq <= otherReadSeq,
-    status: message.wantsPerson && side === desk ? t("buttons.wants_person") : "",
+    status: message.wantsPerson ? t("buttons.wants_person") : "",
     clientId: "",
     afterSeq: null,
   };
@@ -191,8 +191,11 @@ export function addReceipts(entries) {
   const own = entries.filter((entry) => entry.isOwn && entry.seq > 0).reverse();
   const newest = own[0];
   const newestRead = own.find(({ isRead }) => isRead);
-  if (newest) newest.status = t("message.sent");
-  if (newestRead) newestRead.status = t("message.read");
+  for (const entry of new Set([newest, newestRead])) {
+    if (!entry) continue;
+    const receipt = t(entry.isRead ? "message.read" : "message.sent");
+    entry.status = entry.status ? `${entry.status} · ${receipt}` : receipt;
+  }
 }
 
 /** @param {Entry} entry */

@@ -9,11 +9,13 @@ import { serverNow } from "../client/clock.js";
 
 // TURN follows WELCOME and the customer's messages, but only if it has something new to say.
 const CONFIRM_MS = 1000;
+const GRACE_MS = 3000; // each question gets 2.5 s without any bot's `take`, and nodes' clocks differ
 
 export class Turn {
   /** @type {TurnState["topic"]} */
   topic = "bot";
   #hasBots = false;
+  #isTaken = false;
   #doneAt = 0;
   #botTimer = 0;
   #questionTimer = 0;
@@ -30,23 +32,29 @@ export class Turn {
     return Boolean(this.#botTimer || this.#questionTimer);
   }
 
+  /** Whether a bot has taken the question, as opposed to the grace in which one may. */
+  get isBotTyping() {
+    return this.#isTaken && Boolean(this.#botTimer);
+  }
+
   /** @param {TurnState} state */
   set({ topic, botMs }) {
     for (const timer of [this.#botTimer, this.#questionTimer, this.#resetTimer])
       clearTimeout(timer);
     this.topic = topic;
     this.#hasBots = true;
+    this.#isTaken = botMs > GRACE_MS;
     if (topic === "done") this.#doneAt = serverNow();
     this.#questionTimer = 0;
     this.#botTimer = botMs && this.#after(botMs, () => (this.#botTimer = 0));
     this.#onChanged();
   }
 
-  /** A new session gets no event if the topic has returned to the bot during the gap. */
+  /** A new session gets no event if a bot has answered, or got the topic back, during the gap. */
   connected() {
     clearTimeout(this.#resetTimer);
-    if (this.topic !== "bot")
-      this.#resetTimer = this.#after(CONFIRM_MS, () => (this.topic = "bot"));
+    if (this.topic !== "bot" || this.#isTaken)
+      this.#resetTimer = setTimeout(() => this.set({ topic: "bot", botMs: 0 }), CONFIRM_MS);
   }
 
   /** Call this when a node has stored a message of the customer. */

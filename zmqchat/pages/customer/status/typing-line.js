@@ -1,4 +1,4 @@
-/** Shows the customer that an agent is typing, and names the agent if their profile is public. */
+/** Shows the customer that an agent or a bot is typing, and names the agent if their profile is public. */
 
 import { TypingTracker } from "../../chat/typing.js";
 import { byId } from "../../ui/dom.js";
@@ -11,6 +11,7 @@ export class TypingLine {
   /** @type {import("../../chat/display-names.js").PublicProfile | undefined} */
   #profile;
   #text = "";
+  #isBotTyping = false;
 
   /** @param {string} user the customer */
   constructor(user) {
@@ -33,10 +34,17 @@ export class TypingLine {
     this.#tracker.onMessage(message);
   }
 
+  /** @param {boolean} isTyping */
+  showBot(isTyping) {
+    this.#isBotTyping = isTyping;
+    this.#render();
+  }
+
   #render() {
-    const profile = this.#profile;
+    const isAgentTyping = this.#tracker.get(this.#user).some(({ typing }) => typing);
+    const profile = isAgentTyping ? this.#profile : undefined;
     const label = profile ? t("typing.named", { name: profile.firstName }) : t("typing.desk");
-    const text = this.#tracker.get(this.#user).some(({ typing }) => typing) ? label : "";
+    const text = isAgentTyping || this.#isBotTyping ? label : "";
     if (text === this.#text) return; // screen readers would announce it again
     this.#text = text;
     const line = byId("typing", HTMLElement);
