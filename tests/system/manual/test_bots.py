@@ -70,6 +70,13 @@ async def test_a_bot_answers_once_and_hands_over(tmp_path, program):
                 assert "Two days" in model.prompts[0]
                 assert "SECRET50" not in model.prompts[0]
 
+                asked, answer = sorted(await shop.history(early), key=lambda one: one["seq"])
+                assert (answer["formatted"], answer["generated"]) == (True, True)
+                path = f"/api/conversations/{early}/messages/{asked['seq']}"
+                await shop.call(path, {"act": "edit", "msg": "Something else"}, "ann")
+                await eventually(lambda: answers(early), lambda texts: len(texts) == 2)
+                assert "About: I have edited my message. Answer it again." in await answers(early)
+
                 model.hang()
                 await write("carl", "Hi")
                 await until("the model is asked", lambda: model.hanging, lambda: process.output)
@@ -81,7 +88,7 @@ async def test_a_bot_answers_once_and_hands_over(tmp_path, program):
                 await eventually(lambda: answers("carl"), lambda texts: len(texts) == 2)
                 model.response = 500, {}
                 await write("ann", "And then?")
-                await eventually(lambda: answers(early), lambda texts: len(texts) == 2)
+                await eventually(lambda: answers(early), lambda texts: len(texts) == 3)
                 waiting = await shop.call("/api/conversations?list=waiting&reserved=exclude")
                 assert [row["case"]["forPerson"] for row in waiting] == [True, True]
                 assert "Traceback" not in process.output
