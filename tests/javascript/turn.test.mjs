@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { registerHooks } from "node:module";
 import { beforeEach, mock, test } from "node:test";
 import { toPublicMessage } from "../../zmqchat/pages/client/public/state.js";
-import { Turn } from "../../zmqchat/pages/customer/turn.js";
+import { Turn } from "../../zmqchat/pages/chat/turn.js";
 
 // The real module fetches a catalogue from a node.
 const source = `export const t = (key) =>

@@ -20,7 +20,7 @@ NEEDS_NO_REPLAY = {
     "belongs to one connection": {Key.WELCOME, Key.RE_OPEN, Key.DRAIN, Key.STORAGE, Key.PING},
     "every new connection gets it": {Key.PAUSE},
     "answers a request, which is repeated": {Key.ACK, Key.ERROR, Key.RESUME, Key.ONLINE},
-    "no desk receives it": {Key.DESK, Key.RATE, Key.QUEUE, Key.LOOKING},
+    "no desk receives it": {Key.DESK, Key.RATE, Key.QUEUE, Key.LOOKING, Key.TURN},
     "a fresh desk does not know it either": {Key.TYPING, Key.ANNOUNCEMENT},
 }
 GAPS = 20

@@ -333,7 +333,7 @@ EVENTS: list[tuple[Key, dict[str, Any], str, str, str]] = [
         (key, {}, "unknown_key", "unknown_key", "unknown_key")
         for key in Key
         if key in (10, 12, 14, 15, 16, 18, 19, Key.HIDDEN, Key.QUEUE, Key.NOTIFICATION, Key.EDIT)
-        or key in (Key.DELIVERY, Key.SET_ASIDE, Key.STORAGE, Key.DRAFTS, Key.PAUSE)
+        or key in (Key.DELIVERY, Key.SET_ASIDE, Key.STORAGE, Key.DRAFTS, Key.PAUSE, Key.TURN)
     ),
 ]
 

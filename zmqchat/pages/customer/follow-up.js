@@ -76,7 +76,7 @@ export class FollowUp {
    * @param {import("../net/api.js").Api} options.api
    * @param {import("../chat/chat.js").Chat} options.chat
    * @param {import("./availability.js").Availability} options.availability
-   * @param {import("./turn.js").Turn} options.turn
+   * @param {import("../chat/turn.js").Turn} options.turn
    * @param {import("./contact-form.js").ContactForm} options.contactForm
    * @param {import("./articles/offer.js").ArticleOffer} options.offer
    */

@@ -15,7 +15,7 @@ export class BotButtons {
 
   /**
    * @param {import("../chat.js").Chat} chat
-   * @param {import("../../customer/turn.js").Turn} turn
+   * @param {import("../turn.js").Turn} turn
    */
   constructor(chat, turn) {
     this.#chat = chat;

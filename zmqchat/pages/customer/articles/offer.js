@@ -31,7 +31,7 @@ export class ArticleOffer {
    * @param {string} options.user
    * @param {import("../../chat/chat.js").Chat} options.chat
    * @param {import("../availability.js").Availability} options.availability
-   * @param {import("../turn.js").Turn} options.turn
+   * @param {import("../../chat/turn.js").Turn} options.turn
    * @param {import("./requests.js").ArticleRequests} options.requests
    * @param {import("./help-dialog.js").HelpDialog} options.dialog
    * @param {() => void} options.onHelped
