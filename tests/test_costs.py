@@ -30,6 +30,7 @@ LIMITS = {
     "chat.sessions.event_filter.MAX_KNOWN_OWNERS": 100,
     "features.email.answers.sent_mails.MAX_RECENT": 200,
     "features.proposals.messages.MAX_SCANNED": 200,
+    "features.first_answers.recent_questions.MAX_CONVERSATIONS": 200,
     "features.search.scope.FEW_ROWS": 50,
     "features.search.candidates.SAMPLE_ROWS": 500,
     "features.search.customers.MAX_FIRST_MATCHES": 300,
