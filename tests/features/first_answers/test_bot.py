@@ -31,6 +31,7 @@ from zmqchat.store.accounts import accounts, api_tokens, bots
 from zmqchat.store.cases import cases, closing
 from zmqchat.store.cases.case_events import Block, Close, Take
 from zmqchat.store.cases.case_state import Author
+from zmqchat.store.channels.incoming import Incoming
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.jobs import restore_hold
@@ -332,6 +333,15 @@ async def test_a_slow_a_failing_and_a_dying_model_cause_a_pause(tmp_path, model,
         await shop.pass_time(30_000)
         assert not await ask("answered")
         assert await shop.outcomes() == ["error", "error", "error", "left", "sent"]
+
+
+async def test_the_model_reads_no_reply_by_e_mail(tmp_path, model):
+    async with answering(tmp_path, model) as shop:
+        zoe, asked = await shop.connect("zoe"), len(model.prompts)
+        (mailed,) = Incoming("email", "key", "zoe", ["My IBAN is secret."]).to_drafts(DESK)
+        await shop.services.chat.delivery.store(mailed)
+        await shop.ask(zoe, "What about returns?")
+        assert (len(model.prompts), await shop.waits("zoe")) == (asked, True)
 
 
 async def test_a_customer_gets_ten_requests_per_day(tmp_path, model):

@@ -11,7 +11,12 @@ from tests.support.client import until
 from zmqchat.config import Site
 from zmqchat.features.assist import endpoint
 from zmqchat.features.assist.endpoint import MAX_ACTIONS_PER_CHARGE, Charge
-from zmqchat.features.first_answers.choosing import MAX_QUESTION_CHARS, Chooser, NoPassages
+from zmqchat.features.first_answers.choosing import (
+    MAX_QUESTION_CHARS,
+    Chooser,
+    NoPassages,
+    NotAsked,
+)
 
 
 async def publish(admin, name, text, **fields):
@@ -69,7 +74,8 @@ async def test_no_request_is_made_without_articles_or_for_a_part_of_a_question(t
         with pytest.raises(NoPassages):
             await choose(admin)
         await publish(admin, "Returns", "Return it within 30 days.")
-        assert await choose(admin, "Returns?", "x" * MAX_QUESTION_CHARS) is None
+        with pytest.raises(NotAsked):
+            await choose(admin, "Returns?", "x" * MAX_QUESTION_CHARS)
         assert not mock.requests
 
 

@@ -10,7 +10,7 @@ from zmqchat.errors import InvalidField
 from zmqchat.features.assist.endpoint import Charge
 from zmqchat.features.assist.failures import FailureReason, ModelFailure
 from zmqchat.features.first_answers import bot, recent_questions
-from zmqchat.features.first_answers.choosing import Chooser, NoPassages
+from zmqchat.features.first_answers.choosing import Chooser, NoPassages, NotAsked
 from zmqchat.features.first_answers.exam import Exam, ExamResult
 from zmqchat.features.first_answers.limits import Obstacle
 from zmqchat.features.first_answers.recent_questions import RecentQuestion
@@ -146,8 +146,8 @@ class FirstAnswersTrialHandler(CancellingHandler):
                 passage = await self.services.component(Chooser).choose(
                     site, languages, question.messages, charge=Charge.OWNER
                 )
-        except NoPassages:
-            return TrialResult(has_articles=False)
+        except NotAsked as cause:
+            return TrialResult(has_articles=not isinstance(cause, NoPassages))
         except TimeoutError:
             raise ModelFailure(FailureReason.TIMEOUT) from None
         if passage is None:

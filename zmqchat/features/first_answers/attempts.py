@@ -8,6 +8,7 @@ from zmqchat.errors import Refused
 from zmqchat.features.first_answers import limits
 from zmqchat.features.replies.rows import REVISION
 from zmqchat.features.suggestions.question_text import essence
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import FIRST_ANSWERS_BOT
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.cases import case_rules, cases, topics
@@ -73,7 +74,7 @@ def _read_question(database: Database, row: ConversationTable, now_ms: int) -> Q
     if any(one.outcome not in _MAY_CONTINUE or has_died(one, now_ms) for one in attempts):
         return None
     columns = (message.seq, message.author, message.msg, message.file, message.edit_time)
-    query = message.select(*columns, message.is_withdrawn).where(
+    query = message.select(*columns, message.is_withdrawn, message.client_id).where(
         message.conversation == row.id,
         message.seq >= start,
         message.author != SYSTEM_AUTHOR.account,
@@ -84,7 +85,7 @@ def _read_question(database: Database, row: ConversationTable, now_ms: int) -> Q
     passages = [one.passage for one in attempts if one.passage]
     needs_person = len(rows) > MAX_MESSAGES or len(passages) >= MAX_ANSWERS
     newest, messages, earlier = 0, [], []
-    for seq, author, text, file, edit_time, is_withdrawn in rows:
+    for seq, author, text, file, edit_time, is_withdrawn, client_id in rows:
         if author not in (customer, FIRST_ANSWERS_BOT) and newest:
             return None  # another bot has answered; before her first message, it only greeted
         if author != customer:
@@ -92,6 +93,8 @@ def _read_question(database: Database, row: ConversationTable, now_ms: int) -> Q
         newest = seq
         if is_withdrawn:
             continue
+        # A reply to one of the chat's e-mails stays with people, and the model must not read it.
+        needs_person = needs_person or (client_id or "").startswith(f"{EMAIL_CHANNEL}:")
         if seq > answered or (edit_time or 0) >= (row.waiting_since or 0):
             messages.append(text)
             needs_person = needs_person or file is not None

@@ -9,9 +9,10 @@ from zmqchat.chat.sessions.hub import Session
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.features.assist.endpoint import Charge
 from zmqchat.features.assist.failures import FailureReason, ModelFailure
+from zmqchat.features.assist.settings import HEALTH_KIND
 from zmqchat.features.first_answers import attempts, follow_up, limits
 from zmqchat.features.first_answers.attempts import Question, Step
-from zmqchat.features.first_answers.choosing import Chooser, NoPassages
+from zmqchat.features.first_answers.choosing import Chooser, NotAsked
 from zmqchat.features.first_answers.exam import Exam
 from zmqchat.features.first_answers.passages import Passage
 from zmqchat.features.help_centre.centres import HelpCentres, site_of_chat
@@ -146,13 +147,16 @@ class FirstAnswers:
             return
         if not await self._write(attempts.allow_request, question, config.assist.daily_limit):
             return
+        health = self._store.health.begin(HEALTH_KIND)
         try:
             async with asyncio.timeout_at(deadline):
                 passage = await services.component(Chooser).choose(
                     site, languages, question.messages, question.earlier, charge=Charge.CUSTOMER
                 )
-        except (NoPassages, ModelFailure, TimeoutError) as error:
-            has_request = not isinstance(error, NoPassages) and not (
+        except (NotAsked, ModelFailure, TimeoutError) as error:
+            if isinstance(error, TimeoutError):  # Assist's own timeout may be longer
+                health.failed(f"no first answer within {TIMEOUT_S:g} s")
+            has_request = not isinstance(error, NotAsked) and not (
                 isinstance(error, ModelFailure) and error.cause in _NOT_ASKED
             )
             await give_up(Outcome.ERROR if has_request else Outcome.LEFT, has_request=has_request)

@@ -40,8 +40,12 @@ _BRACKETS = str.maketrans("[]<>", "()‹›")
 _NOT_A_NUMBER = (FailureReason.EMPTY, FailureReason.CUT, FailureReason.TOO_LARGE)
 
 
-class NoPassages(Exception):  # noqa: N818 - an outcome, not a fault
-    """The site has no published article, so no request was made."""
+class NotAsked(Exception):  # noqa: N818 - an outcome, not a fault
+    """No request was made: the question is too long, or no passage matches it."""
+
+
+class NoPassages(NotAsked):
+    """The site has no published article."""
 
 
 def write_question(messages: Sequence[str], earlier: Sequence[str] = ()) -> str:
@@ -89,15 +93,15 @@ class Chooser:
         *,
         charge: Charge,
     ) -> Passage | None:
-        """Return the passage that answers ``messages``. Raises `ModelFailure` or `NoPassages`.
+        """Return the passage that answers ``messages``. Raises `ModelFailure` or `NotAsked`.
 
-        A question that is too long gets none, since its end could be a second request.
+        A question is never shortened, since its end could be a second request.
         """
         source = await self._read(site)
         if not source.centre.articles:
             raise NoPassages
         if sum(map(len, messages)) > MAX_QUESTION_CHARS:
-            return None
+            raise NotAsked
         question = await self._compute(write_question, messages, earlier)
         async with self._services.component(LanguageModel).session(charge) as model:
             room = (
@@ -108,7 +112,9 @@ class Chooser:
                 texts = [*earlier[-1:], *messages]
                 matches = await self._find_articles(source.centre.articles, texts)
                 shown = await self._compute(_list_best, source, languages, room, matches, texts)
-            index = await ask(model, [one.for_model for one in shown], question) if shown else None
+            if not shown:
+                raise NotAsked
+            index = await ask(model, [one.for_model for one in shown], question)
         if index is None:
             return None
         # The article may have been edited or unpublished during the request.

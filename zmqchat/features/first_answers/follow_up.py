@@ -43,7 +43,8 @@ def check(transactions: Transactions, attempt_id: int, customer: str) -> cases.C
         if attempt.outcome == Outcome.SENT:
             attempts.change(database, attempt, outcome=Outcome.READ, check_at=attempt.at + DAY_MS)
             return None
-        if restore_hold.is_held(database) or case_rules.is_typing(row.typed_at, now_ms):
+        is_attended = case_rules.is_typing(row.typed_at, now_ms) or _is_owed(database, row)
+        if is_attended or restore_hold.is_held(database):
             attempts.change(database, attempt, check_at=now_ms + attempts.UNREAD_MS)
             return None
         attempts.change(database, attempt, check_at=None)
@@ -78,14 +79,19 @@ def _is_silent(database: Database, row: ConversationTable, seq: int) -> bool:
     """Whether only notices have followed the answer, and the team owes nothing."""
     if row.is_done or row.is_for_person or row.is_urgent or row.waiting_since or row.snoozed_at:
         return False
-    table, message = ConversationTable, MessageTable
+    message = MessageTable
     later = message.select().where(
         message.conversation == row.id,
         message.seq > seq,
         message.author != SYSTEM_AUTHOR.account,
         ~case_history.is_notice(),
     )
-    owed = table.select().where(
-        table.id == row.id, case_history.has_scheduled_answer(to_latest=False)
+    return not later.exists(database)
+
+
+def _is_owed(database: Database, row: ConversationTable) -> bool:
+    """Whether a bot has scheduled an answer. An agent's makes the topic a person's."""
+    is_owed = case_history.has_scheduled_answer(to_latest=False) & ~ConversationTable.is_for_person
+    return bool(
+        ConversationTable.select().where(ConversationTable.id == row.id, is_owed).exists(database)
     )
-    return not (later.exists(database) or owed.exists(database))
