@@ -16,6 +16,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import reading_once
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
 
@@ -23,13 +24,17 @@ MAX_QUERY_CHARS = 254
 
 
 @reading_once()
-def _read_if_complete(database: Database, name: str, viewer: Viewer) -> PersonOverview | None:
+def read_if_complete(database: Database, name: str, viewer: Viewer) -> PersonOverview | None:
     """Return None if links must be added first."""
     return None if links.find_missing(database, name) else overview.read(database, name, viewer)
 
 
-class PersonHandler(ApiHandler):
+class PersonHandler(ConversationHandler[PersonOverview | None]):
     """The conversations that belong to the same person."""
+
+    @override
+    def read_data(self, database: Database, name: str, viewer: Viewer) -> PersonOverview | None:
+        return read_if_complete(database, name, viewer)
 
     @override
     @operation(
@@ -53,7 +58,7 @@ class PersonHandler(ApiHandler):
         lists all of a `contact`.
         """
         name, store = await self.checked_conversation(user), self.services.store
-        person = await store.read(_read_if_complete, name, self.viewer)
+        person = await self.read_conversation(name)
         if person is None:
             await store.write(links.add_missing, name)
             await self._notify(await store.read(graph.find_members, name))

@@ -3,5 +3,10 @@
 from zmqchat.features.persons import api, duplicates
 from zmqchat.features.persons.data import DATA
 from zmqchat.features.record import Feature
+from zmqchat.web.api.customers import PersonHook
 
-FEATURE = Feature(routes={"Persons": [api, duplicates]}, data=DATA)
+FEATURE = Feature(
+    routes={"Persons": [api, duplicates]},
+    data=DATA,
+    components=lambda _: [PersonHook(api.read_if_complete)],
+)

@@ -188,6 +188,19 @@ def get_states(database: Database, conversations: Collection[str]) -> list[Conve
     return states
 
 
+def read_marks(database: Database, conversation: str) -> tuple[int, int, int]:
+    """Return the last seq, the customer's read mark and the desk's; 0 without a conversation."""
+    rows = _select_marks(database, conversation)
+    return rows[0] if rows else (0, 0, 0)
+
+
+@PreparedQuery
+def _select_marks(conversation: str) -> Any:
+    table = ConversationTable
+    query = table.select(table.last_seq, table.customer_read_seq, table.desk_read_seq)
+    return query.where(table.customer == conversation)
+
+
 def is_visible(database: Database, conversation: str, viewer: Viewer) -> bool:
     """Whether a conversation exists and the viewer may see it."""
     found = owners.read(database, [conversation])

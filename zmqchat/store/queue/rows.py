@@ -12,7 +12,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import ConversationHead, QueueDetails
 from zmqchat.store.messages import conversation_lists
 from zmqchat.store.messages.excerpts import shorten_messages
-from zmqchat.store.queue.deadlines import read_window_ends, with_deadlines
+from zmqchat.store.queue.deadlines import add_deadlines, read_window_ends
 
 EXCERPT_CHARS = 200  # as many as the desk requests
 
@@ -29,9 +29,8 @@ def describe_rows(database: Database, rows: list[ConversationHead]) -> _NamedRow
 
 async def read_rows(store: Store, conversations: Sequence[str]) -> _NamedRows:
     """Return complete rows and the display names. The caller must check who may see each."""
-    rows, names = await store.read(_select_rows, conversations)
-    cases = await with_deadlines(store, {row.conversation: row.case for row in rows})
-    waiting = [name for name, case in cases.items() if case.waiting_since]
+    rows, names = await store.read(_select_rows, store, conversations)
+    waiting = [row.conversation for row in rows if row.case.waiting_since]
     rules = store.deadline_rules
     windows = {
         name: QueueDetails(False, iso_time(end), iso_time(rules.closing_at(name, end)))
@@ -39,12 +38,11 @@ async def read_rows(store: Store, conversations: Sequence[str]) -> _NamedRows:
         if end is not None
     }
     # A cursor contains the row's id, from which an agent could count hidden conversations.
-    return [
-        replace(row, case=cases[row.conversation], queue=windows.get(row.conversation), cursor="")
-        for row in rows
-    ], names
+    return [replace(row, queue=windows.get(row.conversation), cursor="") for row in rows], names
 
 
-def _select_rows(database: Database, names: Sequence[str]) -> _NamedRows:
+def _select_rows(database: Database, store: Store, names: Sequence[str]) -> _NamedRows:
     rows = conversation_lists.list_named(database, names)
+    cases = add_deadlines(database, store, {row.conversation: row.case for row in rows})
+    rows = [replace(row, case=cases[row.conversation]) for row in rows]
     return describe_rows(database, [shorten_messages(row, EXCERPT_CHARS) for row in rows])

@@ -18,9 +18,11 @@ from zmqchat.store.cases import bot_work
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.clock import is_cursor_in_future
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import ConversationHead
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
 from zmqchat.store.messages.changes import ConversationChanges
 from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
@@ -30,6 +32,7 @@ from zmqchat.store.queue.reader import QueueFilter
 from zmqchat.store.queue.rows import describe_rows
 from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import DisplayNames, Only, bounded_int, operation
 
@@ -322,8 +325,12 @@ class ReadMarks(msgspec.Struct, rename="camel"):
     desk_read_seq: int
 
 
-class WatermarksHandler(ApiHandler):
+class WatermarksHandler(ConversationHandler[ReadMarks]):
     """Read marks."""
+
+    @override
+    def read_data(self, database: Database, name: str, _viewer: Viewer) -> ReadMarks:
+        return ReadMarks(name, *conversations.read_marks(database, name))
 
     @override
     @operation(
@@ -337,9 +344,7 @@ class WatermarksHandler(ApiHandler):
         urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
-        conversation = await self.checked_conversation(user)
-        states = await self.services.store.read(conversations.get_states, [conversation])
-        self.respond(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
+        self.respond(await self.read_conversation(user))
 
 
 class PollRequest(msgspec.Struct, rename="camel"):
@@ -430,8 +435,12 @@ class PollHandler(ApiHandler):
         return identity
 
 
-class OwnMessagesHandler(ApiHandler):
+class OwnMessagesHandler(ConversationHandler[list[int]]):
     """Authorship. Messages name their agent only by display name, which is not unique."""
+
+    @override
+    def read_data(self, database: Database, name: str, viewer: Viewer) -> list[int]:
+        return conversations.list_own_seqs(database, name, viewer.user)
 
     @override
     @operation(
@@ -442,5 +451,4 @@ class OwnMessagesHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         """Only the conversation's newest 200 messages are considered."""
-        conversation, store = await self.checked_conversation(user), self.services.store
-        self.respond(await store.read(conversations.list_own_seqs, conversation, self.caller.user))
+        self.respond(await self.read_conversation(user))

@@ -40,6 +40,7 @@ from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import reading_once
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
@@ -48,6 +49,7 @@ from zmqchat.store.messages.customer_edits import CustomerEdit
 from zmqchat.store.outbound import answer_mails
 from zmqchat.store.writer import late_fields
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import Only, operation
@@ -59,6 +61,12 @@ class RecordHooks(NamedTuple):
 
     read: Callable[[Database, str, Viewer, Config], tuple[dict[str, str], RecordOverview]]
     set_fields: Callable[[Services, str, Viewer, FieldChanges], Awaitable[dict[str, str]]]
+
+
+class PersonHook(NamedTuple):
+    """The component through which a feature adds the linked conversations to the details."""
+
+    read: Callable[[Database, str, Viewer], object | None]
 
 
 class ProfileUpdate(msgspec.Struct):
@@ -232,7 +240,7 @@ class VisitorSignedInHandler(ApiHandler):
         self.respond(None)
 
 
-class CustomerHandler(ApiHandler):
+class CustomerHandler(ConversationHandler[tuple[ProfileResponse, object | None]]):
     """Customer details: the customer's page sends them, and agents read and edit them."""
 
     returned_type = ProfileResponse
@@ -243,9 +251,11 @@ class CustomerHandler(ApiHandler):
         Right.SIGNED_IN,
         "Get a customer's details",
         only=Only.AGENT,
-        query={"record": Literal[0, 1]},
+        query={"record": Literal[0, 1], "person": Literal[0, 1]},
         response=ProfileResponse,
+        extra={"person": dict[str, Any] | None},
         scope=Scope.READ,
+        urgency=Urgency.LIST,
     )
     async def get(self, user: str) -> None:
         """Unknown details are omitted.
@@ -263,15 +273,28 @@ class CustomerHandler(ApiHandler):
         [customer's record](../agents/customers.md#keep-a-note-about-a-customer): the team's `note`,
         and in `others` the records of conversations and accounts that have proved the same address.
         It is `unverified` beside e-mail that has not passed the sender check.
+
+        With `person=1`, `person` is the response of `/api/conversations/{user}/person`. If it is
+        null, ask there.
         """
         check_is_agent(self.caller)
-        name = await self.checked_conversation(user)
+        profile, person = await self.read_conversation(user)
         with_record = self._records is not None and bool(self.int_argument("record"))
-        profile = await self.services.store.read(self._read_profile, name, self.viewer)
-        await self.log_read(ReadKind.OPENED, name)
-        self.respond(profile if with_record else msgspec.structs.replace(profile, record=None))
+        await self.log_read(ReadKind.OPENED, user)
+        shown = profile if with_record else msgspec.structs.replace(profile, record=None)
+        self.respond(shown, person=person)
 
+    @override
     @reading_once()
+    def read_data(
+        self, database: Database, name: str, viewer: Viewer
+    ) -> tuple[ProfileResponse, object | None]:
+        profile = self._read_profile(database, name, viewer)
+        has_accounts = self.services.access.sign_ins is not None
+        hook = self.services.components.get(PersonHook) if has_accounts else None
+        is_asked = self.int_argument("person")
+        return profile, hook.read(database, name, viewer) if hook and is_asked else None
+
     def _read_profile(self, database: Database, name: str, viewer: Viewer) -> ProfileResponse:
         config, records = self.services.config, self._records
         account = accounts.find(database, name)

@@ -15,9 +15,11 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import allowance
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import reading_once
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.channel_answers import MAX_LETTER_MESSAGES
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
@@ -62,8 +64,12 @@ def _collect_overview(database: Database, outbound: Outbound, name: str) -> Deli
     return DeliveryOverview(mail, states, channel, outbound.channels.read_sent(database, name))
 
 
-class DeliveryHandler(ApiHandler):
+class DeliveryHandler(ConversationHandler[DeliveryOverview]):
     """The delivery of a conversation's answers outside the chat."""
+
+    @override
+    def read_data(self, database: Database, name: str, _viewer: Viewer) -> DeliveryOverview:
+        return _collect_overview(database, self.services.outbound, name)
 
     @override
     @operation(
@@ -83,7 +89,7 @@ class DeliveryHandler(ApiHandler):
         `channel` says [where the next answer goes](outgoing-mail.md#channels), and is null if
         there is only the chat. `sent` has the recipients of the newest 200 e-mails from mailboxes.
         """
-        self.respond(await _read_overview(self.services, await self.checked_conversation(user)))
+        self.respond(await self.read_conversation(user))
 
     @override
     @operation(

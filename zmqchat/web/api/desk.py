@@ -2,7 +2,7 @@
 
 import contextlib
 import datetime
-from typing import Annotated, override
+from typing import Annotated, NamedTuple, override
 
 import msgspec
 
@@ -19,9 +19,12 @@ from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.read_order import Urgency
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations, scheduled_lists
 from zmqchat.store.notifications import looking
+from zmqchat.store.queue.deadlines import add_deadlines
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
@@ -133,7 +136,7 @@ def _check_length(length: int, limit: int, unit: str) -> None:
         raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{length} {unit}; the limit is {limit}")
 
 
-class CaseActsHandler(ApiHandler):
+class CaseActsHandler(ConversationHandler[None]):
     """Case actions."""
 
     @override
@@ -245,17 +248,27 @@ class CaseActsHandler(ApiHandler):
         return await store.read(repeats.find_entry, user, self.caller.user, client_id) is not None
 
 
-def _read_case(
-    database: Database, name: str, after_id: int
-) -> tuple[Case | None, list[Entry], bool]:
-    """Return a case, its entries, and whether it needs an answer."""
-    states = conversations.get_states(database, [name])
-    entries = case_entries.list_entries(database, name, after_id)
-    return states[0].case if states else None, entries, cases.needs_answer(database, name)
+class _OpenedCase(NamedTuple):
+    """What the desk shows between and below the messages."""
+
+    case: Case | None
+    entries: list[Entry]
+    needs_answer: bool
+    scheduled: list[scheduled_lists.ScheduledAnswer]
 
 
-class CaseEntriesHandler(ApiHandler):
+class CaseEntriesHandler(ConversationHandler[_OpenedCase]):
     """Case history."""
+
+    @override
+    def read_data(self, database: Database, name: str, _viewer: Viewer) -> _OpenedCase:
+        found = {one.conversation: one.case for one in conversations.get_states(database, [name])}
+        return _OpenedCase(
+            add_deadlines(database, self.services.store, found).get(name),
+            case_entries.list_entries(database, name, self.int_argument("after") or 0),
+            cases.needs_answer(database, name),
+            scheduled_lists.list_answers(database, name),
+        )
 
     @override
     @operation(
@@ -264,20 +277,29 @@ class CaseEntriesHandler(ApiHandler):
         "List the actions and notes of a case",
         query={"after": Number},
         response=list[Entry],
-        extra={"case": Case | None, "needsAnswer": bool, "readLogEnabled": bool},
+        extra={
+            "case": Case | None,
+            "needsAnswer": bool,
+            "readLogEnabled": bool,
+            "scheduled": list[scheduled_lists.ScheduledAnswer],
+        },
         scope=Scope.READ,
         urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
-        """`needsAnswer` is true while a question (not a mere thank-you) is open, even snoozed."""
-        after_id = self.int_argument("after") or 0
-        conversation, store = await self.checked_conversation(user), self.services.store
-        case, rows, needs_answer = await store.read(_read_case, conversation, after_id)
-        await self.log_read(ReadKind.OPENED, conversation)
-        if case is not None:
-            case = await self.services.chat.queue.with_deadline(conversation, case)
-        logged = self.services.config.read_log.enabled
-        await self.respond_large(rows, case=case, needsAnswer=needs_answer, readLogEnabled=logged)
+        """`needsAnswer` is true while a question (not a mere thank-you) is open, even snoozed.
+
+        `scheduled` is the response of `/api/conversations/{user}/scheduled`.
+        """
+        opened = await self.read_conversation(user)
+        await self.log_read(ReadKind.OPENED, user)
+        await self.respond_large(
+            opened.entries,
+            case=opened.case,
+            needsAnswer=opened.needs_answer,
+            readLogEnabled=self.services.config.read_log.enabled,
+            scheduled=opened.scheduled,
+        )
 
     @override
     @operation(
@@ -326,8 +348,14 @@ class CaseEntriesHandler(ApiHandler):
         self.respond(CaseResult(case, entry, chat.bell.build_mention_report(mentions, case)))
 
 
-class ScheduledAnswersHandler(ApiHandler):
+class ScheduledAnswersHandler(ConversationHandler[list[scheduled_lists.ScheduledAnswer]]):
     """Scheduled answers in a conversation."""
+
+    @override
+    def read_data(
+        self, database: Database, name: str, _viewer: Viewer
+    ) -> list[scheduled_lists.ScheduledAnswer]:
+        return scheduled_lists.list_answers(database, name)
 
     @override
     @operation(
@@ -338,10 +366,7 @@ class ScheduledAnswersHandler(ApiHandler):
         scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
-        conversation = await self.checked_conversation(user)
-        await self.respond_large(
-            await self.services.store.read(scheduled_lists.list_answers, conversation)
-        )
+        await self.respond_large(await self.read_conversation(user))
 
 
 class Away(msgspec.Struct):

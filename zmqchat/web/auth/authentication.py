@@ -5,7 +5,7 @@ Open mode trusts the name that a client sends. Accounts mode authenticates every
 ``desk`` is the name of the account that all agents share.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Literal, Protocol
 
 from tornado.httputil import HTTPServerRequest
@@ -15,7 +15,8 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts.devices import SHORT_TTL_MS
-from zmqchat.store.db.records import NodeRecord
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import AccountRecord, NodeRecord
 
 # Lifetimes of renewal tokens, sign-in cookies and device cookies.
 RENEWAL_TTL_S = 12 * 3600
@@ -23,6 +24,8 @@ COOKIE_TTL_S = SHORT_TTL_MS // 1000
 DEVICE_TTL_S = 365 * 24 * 3600
 MAX_SIGN_IN_S = 90 * 24 * 3600  # no cookie or renewal token is extended beyond this
 SIGN_IN_WARNING_S = 7 * 24 * 3600  # the desk asks for a new sign-in this long before its end
+
+type AgentRead = Callable[[Database, AccountRecord], None]
 
 
 class AccountRefused(Refused):
@@ -45,12 +48,17 @@ class ClientAuthenticator(Protocol):
     """Authenticates requests and WebSockets."""
 
     async def identify(
-        self, request: HTTPServerRequest, *, trust_customers: bool = False
+        self,
+        request: HTTPServerRequest,
+        *,
+        trust_customers: bool = False,
+        also_read: AgentRead | None = None,
     ) -> Identity | None:
         """Return the caller's identity, or None for a request without credentials.
 
         Raises `Refused` for invalid credentials, and `StoreUnavailable` if the lookup fails.
         If ``trust_customers`` is set, customer accounts are not looked up; check them later.
+        ``also_read`` may be called in the lookup's thread, if the token seems to be an agent's.
         """
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:
@@ -108,6 +116,7 @@ class OpenAuthenticator:
         request: HTTPServerRequest,  # noqa: ARG002
         *,
         trust_customers: bool = False,  # noqa: ARG002
+        also_read: AgentRead | None = None,  # noqa: ARG002
     ) -> Identity | None:
         return self.trust(self._desk)
 

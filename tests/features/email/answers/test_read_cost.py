@@ -19,5 +19,5 @@ async def test_no_statement_is_repeated(tmp_path, mail_servers, db):
             assert len(set(asked)) == len(asked)
 
             asked.clear()
-            assert api._read_if_complete(database, shop.customer, UNRESTRICTED).contact
+            assert api.read_if_complete(database, shop.customer, UNRESTRICTED).contact
             assert len(set(asked)) == len(asked)

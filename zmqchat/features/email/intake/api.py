@@ -13,11 +13,14 @@ from zmqchat.features.email.intake.records import MailText, ReceivedMail
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.read_order import Urgency
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.messages.files import CHUNK_BYTES, MovedChunk
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.conversation import ConversationHandler
 from zmqchat.web.rest.operations import ROW_ID, bounded_int, operation
 
 # The document keeps its origin, so that the desk can measure and print it. Never allow scripts.
@@ -60,8 +63,12 @@ class StoredMailHandler(AttachmentHandler):
                 await self.send(chunk)
 
 
-class ReceivedMailsHandler(StoredMailHandler):
+class ReceivedMailsHandler(ConversationHandler[list[ReceivedMail]]):
     """The headers of a conversation's mails."""
+
+    @override
+    def read_data(self, database: Database, name: str, _viewer: Viewer) -> list[ReceivedMail]:
+        return queries.list_page(database, name, self.int_argument("before"))
 
     @override
     @operation(
@@ -79,10 +86,9 @@ class ReceivedMailsHandler(StoredMailHandler):
 
         `to` and `cc` leave out your own addresses.
         """
-        name = await self.checked_conversation(user)
-        before = self.int_argument("before")
-        await self.log_read(ReadKind.OPENED, name)
-        await self.respond_large(await self.services.store.read(queries.list_page, name, before))
+        mails = await self.read_conversation(user)
+        await self.log_read(ReadKind.OPENED, user)
+        await self.respond_large(mails)
 
 
 class MailTextHandler(StoredMailHandler):
