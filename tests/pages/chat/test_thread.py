@@ -18,6 +18,7 @@ from tests.support.browser.traffic import (
     Traffic,
     disable_timeouts,
     message,
+    omit_field,
     wait_for,
     with_history,
 )
@@ -184,6 +185,7 @@ def test_opens_at_the_first_unread_message_and_follows_only_at_the_end(
 def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
     """Delay the response with a conversation's read marks."""
     disable_timeouts(page)
+    omit_field(page, f"**/getHistoryChat/{name}?*", "marks")
     page.route(f"**/api/conversations/{name}", held.append)
 
 
@@ -261,6 +263,7 @@ def test_nothing_is_marked_read_too_early(windows: Windows, urls: list[str]) -> 
     def prepare(page: Page) -> None:
         page.clock.install()
         traffic.prepare(page)
+        omit_field(page, "**/getHistoryChat/Bela?*", "marks")
         page.route("**/api/conversations/Bela", held.append)
 
     def marks_once_answered() -> list[Event]:
@@ -302,7 +305,7 @@ def test_nothing_is_marked_read_too_early(windows: Windows, urls: list[str]) -> 
 def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[str]) -> None:
     traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or event["key"] != Key.READ)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
-    with customer.page.expect_response("**/api/conversations/Abel"):  # the initial read marks
+    with customer.page.expect_response("**/getHistoryChat/Abel?*"):  # the initial read marks
         customer.enter("Abel")
     customer.say("read me")
     customer.sees("read me")

@@ -5,7 +5,7 @@ from playwright.sync_api import Page, expect
 
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.staff import Staff
-from tests.support.browser.traffic import Traffic
+from tests.support.browser.traffic import Traffic, omit_field
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -52,6 +52,7 @@ def test_a_disconnected_desk_promises_no_delivery_and_repeats_no_notice(windows,
     windows.peers.customer(staff.urls[0], "Ina", "a stove, please")
     desk = staff.desk(windows, staff.hire("Ben"), prepare=traffic.prepare)
     page = desk.page
+    omit_field(page, NOTES, "scheduled")
     page.route("**/api/conversations/*/scheduled", lambda route: route.abort())
     desk.select("Ina")
     promise = page.locator("#outlook").get_by_text("is here")

@@ -185,3 +185,15 @@ def with_history(page: Page, messages: Iterable[dict[str, Any]]) -> None:
         route.fulfill(json={"code": 1, "msg": "ok", "data": data, "hasMore": False})
 
     page.route("**/getHistoryChat/**", answer)
+
+
+def omit_field(page: Page, pattern: str, field: str) -> None:
+    """Respond like a node of the last release, so that the page must request this separately."""
+
+    def respond(route: Route) -> None:
+        response = route.fetch()
+        body = response.json()
+        body.pop(field, None)
+        route.fulfill(response=response, json=body)
+
+    page.route(pattern, respond)

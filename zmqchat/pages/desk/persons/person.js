@@ -39,6 +39,8 @@ const PAGE_SIZE = 50;
  */
 export async function loadPerson(api, user) {
   if (api === null) return null;
+  const included = await api.takeIncluded(`/api/customers/${encodeURIComponent(user)}`, "person");
+  if (included) return included;
   const response = await nullIfNotFound(api.get("/api/conversations/{user}/person", { params: { user } }));
   return /** @type {Overview | null} */ (response?.data ?? null);
 }

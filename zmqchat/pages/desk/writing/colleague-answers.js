@@ -19,12 +19,17 @@ export const ownAnswerWatchers = new Set();
  * @returns {Promise<ScheduledAnswer[]>}
  */
 async function fetchAnswers(user) {
-  const result = await nullIfNotFound(
-    api.get("/api/conversations/{user}/scheduled", { params: { user } }),
-  );
-  const answers = result?.data ?? [];
+  const entries = `/api/conversations/${encodeURIComponent(user)}/entries`;
+  /** @type {ScheduledAnswer[]} */
+  const answers = (await api.takeIncluded(entries, "scheduled")) ?? (await requestAnswers(user));
   const own = answers.filter(({ author }) => author === account?.user);
   const clientIds = own.map(({ clientId }) => clientId);
   if (account) for (const watcher of ownAnswerWatchers) watcher(user, clientIds);
   return answers.filter(({ author }) => author !== account?.user);
+}
+
+/** @param {string} user */
+async function requestAnswers(user) {
+  const request = api.get("/api/conversations/{user}/scheduled", { params: { user } });
+  return (await nullIfNotFound(request))?.data ?? [];
 }

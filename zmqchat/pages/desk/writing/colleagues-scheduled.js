@@ -13,7 +13,7 @@ import { t } from "../../ui/i18n.js";
 import { showsNodes } from "../../ui/unchanged.js";
 import { chat, delivery, renderers, reportErrors } from "../components.js";
 import { connectionStatus } from "../status/connection.js";
-import { gapReplayed } from "../state/signals.js";
+import { conversationOpened, gapReplayed } from "../state/signals.js";
 import { colleagueAnswers } from "./colleague-answers.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -32,6 +32,8 @@ export class ColleagueScheduleList {
     announceChanges(this.#element);
     byId("scheduled", HTMLElement).before(this.#loadState, this.#element);
     renderers.push(() => this.#render());
+    // Together with the case's entries, whose response includes them.
+    conversationOpened.subscribe((name) => colleagueAnswers.open(name));
     observers.push({
       onEvent: ({ key, data }) => {
         const isAnswer = key === KEY.MESSAGE && data.receiver === colleagueAnswers.key;
