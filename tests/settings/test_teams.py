@@ -277,3 +277,18 @@ async def test_auditor_role_survives_other_account_changes(tmp_path):
 )
 def test_page_rules_are_normalized(typed, stored):
     assert parse_changes(CardId("team", "sales"), {"pages": [typed]}) == {"pages": [stored]}
+
+
+async def test_a_new_team_name_must_be_unique(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        for team in ("team/support", "team/third"):
+            assert await admin.problems(team, changes={"name": " SALES "}) == {"name": "duplicate"}
+        await admin.change("team/sales", {"name": "SALES"})
+
+        def store_duplicate(transactions):
+            with transactions.write():
+                row = stored_settings.CardRow('{"name": "SALES"}', 1, 1)
+                stored_settings.save(transactions.database, CardId("team", "old"), row)
+
+        await admin.store.write(store_duplicate)
+        await admin.change("team/old", {"name": "SALES", "words": ["offer"]})

@@ -7,7 +7,7 @@ blocking. Each runs in one serialized transaction, since validation rules can sp
 import contextlib
 import dataclasses
 import ipaddress
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -20,6 +20,7 @@ from zmqchat.config.cards import (
     with_values,
 )
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
+from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings.merging import (
     ROUTING,
@@ -211,7 +212,7 @@ def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[Set
     with transactions.serialized() as now_ms:
         edit = SettingsEdit(transactions, editor, now_ms)
         existing_violations = list(edit.merged.violations.values())
-        old_sso = edit.merged.config.sso
+        old_sso, old_teams = edit.merged.config.sso, edit.merged.config.teams
         yield edit
         edit.reload()
         problems = [
@@ -219,11 +220,24 @@ def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[Set
             for violation in edit.merged.violations.values()
             if violation not in existing_violations
         ]
+        problems += _duplicate_team_problems(old_teams, edit.merged.config.teams)
         problems += sso_problems(
             transactions.database, editor.account, old_sso, edit.merged.config.sso
         )
         if problems:
             raise InvalidSetting(problems)
+
+
+def _duplicate_team_problems(
+    before: Sequence[TeamConfig], after: Sequence[TeamConfig]
+) -> Iterator[SettingProblem]:
+    """Check only new names, so that stored teams and those in nodes.yaml can share one."""
+    old_names = {team.id: team.name for team in before}
+    names = [team.name.casefold() for team in after]
+    for team in after:
+        if team.name != old_names.get(team.id) and names.count(team.name.casefold()) > 1:
+            text = "another team has this name"
+            yield make_problem(CardId("team", team.id), "name", "duplicate", text)
 
 
 class SettingsEdit:
