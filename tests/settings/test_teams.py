@@ -292,3 +292,14 @@ async def test_a_new_team_name_must_be_unique(tmp_path):
 
         await admin.store.write(store_duplicate)
         await admin.change("team/old", {"name": "SALES", "words": ["offer"]})
+
+
+async def test_quotes_are_dropped_only_from_new_field_rules(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        imported = {CardId("team", "sales"): {"fields": ['Size = "L"']}}
+        await admin.store.write(
+            editing.change_all, editing.Editor(admin.settings.sources), imported
+        )
+        rules = ['Size = "L"', 'Plan = "Pro"', "Plan = Pro", "Plan = „A, B“"]
+        card = await admin.change("team/sales", {"fields": rules})
+        assert card["values"]["fields"] == ['Size = "L"', "Plan = Pro", "Plan = A, B"]

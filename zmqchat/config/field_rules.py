@@ -1,5 +1,6 @@
 """Matches a customer's fields to the rules of teams, such as ``Plan = Enterprise``."""
 
+import re
 from collections.abc import Mapping, Sequence
 
 from zmqchat.config.formats import split_field_rule
@@ -7,6 +8,25 @@ from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.protocol.names import one_line
 
 Fields = frozenset[tuple[str, str]]  # names and values, as `merge_fields` returns them
+
+_QUOTES = '"“”„«»「」'
+_APOSTROPHES = "'\N{LEFT SINGLE QUOTATION MARK}\N{RIGHT SINGLE QUOTATION MARK}"
+_QUOTED = re.compile("|".join(f"[{one}]([^{one}]+)[{one}]" for one in (_QUOTES, _APOSTROPHES)))
+
+
+def drop_quotes(rule: str) -> str:
+    """Remove the quotes around a typed rule, its name or its value.
+
+    >>> [drop_quotes(rule) for rule in ('"Plan" = “Pro”', "'Plan = Pro'", 'Screen = 27"')]
+    ['Plan = Pro', 'Plan = Pro', 'Screen = 27"']
+    """
+    name, value = map(_unquote, split_field_rule(_unquote(rule)))
+    return f"{name} = {value}" if name and value else rule
+
+
+def _unquote(text: str) -> str:
+    match = _QUOTED.fullmatch(text)
+    return (match[1] or match[2]).strip() if match else text
 
 
 def merge_fields(*sources: Mapping[str, object]) -> Fields:

@@ -19,6 +19,7 @@ from zmqchat.config.cards import (
     Values,
     with_values,
 )
+from zmqchat.config.field_rules import drop_quotes
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.errors import ErrorCode, Refused
@@ -86,6 +87,9 @@ def change(
     with edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         current, defaults = card.values, new_card(card_id).values
+        if card_id.section == "team" and "fields" in values:  # stored rules route as before
+            rules = (r if r in current["fields"] else drop_quotes(r) for r in values["fields"])
+            values["fields"] = list(dict.fromkeys(rules))
         for path in values.keys() & expected.keys():
             expected_value = defaults[path] if expected[path] is None else expected[path]
             if current[path] not in (expected_value, values[path]):

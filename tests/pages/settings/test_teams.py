@@ -62,7 +62,9 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     expect(field(page, "Customer fields")).to_contain_text(
         "“Enterprise” is not valid. Enter a name"
     )
-    enter(page, "Customer fields", "Plan=Enterprise")
+    enter(page, "Customer fields", "Plan = Pro, Business")
+    expect(page.get_by_text("“Pro, Business” counts as one value.")).to_be_visible()
+    enter(page, "Customer fields", 'Plan="Enterprise"')
     is_saved(page, "Customer fields")
     expect(page.get_by_text("if the customer has the field “Plan = Enterprise”")).to_be_visible()
     for label, seconds in ("15 minutes", 900), ("General: 8 hours", None):

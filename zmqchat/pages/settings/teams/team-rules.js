@@ -44,12 +44,15 @@ export function makeRulesCard(team) {
     help: t("rules.senders_hint"),
   });
   senders.hidden = getCards("mailbox").length === 0 && !team.values["senders"].length;
+  const commaHint = liveRegion();
+  team.watch(() => setText(commaHint, describeCommas(team.values["fields"])));
   return formCard(
     t("rules.title"),
     make("div", "", summary, ...makeChannelHints(team)),
     settingField(team, "fields", t("rules.fields"), linesControl(), {
       help: t("rules.fields_hint"),
     }),
+    commaHint,
     settingField(team, "words", t("rules.words"), linesControl(), {
       help: `${t("rules.words_hint")} ${t("rules.words_scope")}`,
     }),
@@ -75,6 +78,13 @@ function makeChannelHints(team) {
     .map(({ values, item }) => values["address"] || values["name"] || item);
   if (names.length === 0) return [];
   return [hint(link(t("rules.own_team", { list: formatList(names) }), "/settings/channels"))];
+}
+
+/** @param {string[]} rules for fields, in which a comma separates nothing */
+function describeCommas(rules) {
+  const values = rules.map((rule) => rule.slice(rule.indexOf("=") + 1).trim());
+  const lists = values.filter((value) => /[,;，；、،]/.test(value));
+  return lists.map((value) => t("rules.one_value", { value })).join(" ");
 }
 
 /** @param {Card} team */
