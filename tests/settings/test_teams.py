@@ -303,3 +303,13 @@ async def test_quotes_are_dropped_only_from_new_field_rules(tmp_path):
         rules = ['Size = "L"', 'Plan = "Pro"', "Plan = Pro", "Plan = „A, B“"]
         card = await admin.change("team/sales", {"fields": rules})
         assert card["values"]["fields"] == ['Size = "L"', "Plan = Pro", "Plan = A, B"]
+
+
+async def test_the_current_figures_of_a_lead_cover_only_her_teams(tmp_path):
+    async with shop(tmp_path) as (admin, lea, _):
+        for team in ("sales", None):
+            await admin.change("routing/-", {"default_team": team})
+            data_of(await ask(f"{admin.url}/api/messages", await visitor(admin.url), {"msg": "hi"}))
+        for person, count in ((lea, 1), (admin.person, 2)):
+            now = data_of(await ask(f"{admin.url}/api/numbers/now", person))
+            assert (now["waiting"], now["channels"][0]["open"]) == (count, count)

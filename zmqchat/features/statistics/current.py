@@ -44,13 +44,22 @@ class QueueFigures(msgspec.Struct, rename="camel"):
 
 
 def read(
-    database: Database, context: QueueContext, viewer: Viewer, config: Config, used: Iterable[str]
+    database: Database,
+    context: QueueContext,
+    viewer: Viewer,
+    teams: frozenset[str] | None,
+    config: Config,
+    used: Iterable[str],
 ) -> QueueFigures:
-    """Report on the chat, the ``used`` kinds of channel, and others that have open cases."""
+    """Report on the chat, the ``used`` kinds of channel, and others that have open cases.
+
+    ``teams`` limits all figures except those by assignee, which stand beside the workload.
+    """
     now_ms, targets = context.now_ms, config.desk.targets
-    entries = read_queue(database, context, QueueFilter(viewer))
+    seen = read_queue(database, context, QueueFilter(viewer))
+    entries = [entry for entry in seen if teams is None or entry.team in teams]
     overdue = _overdue(entries)
-    open_counts = _count_open(database, viewer)
+    open_counts = _count_open(database, viewer, teams)
     targets_s = {"": targets.chat_s, EMAIL_CHANNEL: targets.email_s}
 
     def describe(kind: str) -> ChannelFigures:
@@ -72,7 +81,7 @@ def read(
         overdue=len(overdue),
         due_soon=sum(0 <= entry.deadline - now_ms <= DUE_SOON_MS for entry in entries),
         channels=[*map(describe, kinds)],
-        overdue_by_assignee=dict(collections.Counter(entry.assignee or "" for entry in overdue)),
+        overdue_by_assignee=dict(collections.Counter(one.assignee or "" for one in _overdue(seen))),
     )
 
 
@@ -94,7 +103,7 @@ def _earliest(times_ms: Iterable[int | None]) -> str | None:
     return None if first is None else iso_time(first)
 
 
-def _count_open(database: Database, viewer: Viewer) -> dict[str, int]:
+def _count_open(database: Database, viewer: Viewer, teams: frozenset[str] | None) -> dict[str, int]:
     table = ConversationTable
     assignees = [name for (name,) in fetch_rows(database, table.select(table.assignee).distinct())]
     kind = fn.COALESCE(sources.customer_channel(), "").alias("bucket")
@@ -103,6 +112,8 @@ def _count_open(database: Database, viewer: Viewer) -> dict[str, int]:
         .where(table.is_done == 0, ~IS_SNOOZED, visible(viewer))
         .group_by(SQL("bucket"))
     )
+    if teams is not None:
+        query = query.where(fn.COALESCE(table.team, "").in_(sorted(teams)))
     counts: collections.Counter[str] = collections.Counter()
     # Naming the assignees lets their index skip the closed cases.
     for where in (table.assignee.in_([*filter(None, assignees)]), table.assignee.is_null()):

@@ -63,8 +63,12 @@ let overdueCounts = new Map();
 let isReadOnly = false;
 
 /** @param {import("../client/protocol.js").Account} account */
-export function showNow({ auditor = false }) {
+export function showNow({ auditor = false, role, leads = [] }) {
   isReadOnly = auditor;
+  // The inbox can filter by one team only.
+  if (role === "agent" && !auditor && leads.length === 1) {
+    waitingTile.href = listPath({ list: "waiting", team: leads[0] });
+  }
   byId("today", HTMLElement).append(waitingTile, overdueTile, ...tiles);
   byId("now", HTMLElement).hidden = updatedLabel.hidden = false;
   view.poll(WORKLOAD_REFRESH_MS);
