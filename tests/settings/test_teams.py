@@ -78,6 +78,7 @@ async def test_leads_manage_only_the_members_of_their_teams(tmp_path):
             ],
             "restricted": True,
             "deleted": [],
+            "deletedNames": {},
         }
         entries = await admin.store.read(lambda db: list(audit_log.read(db, user="ben")))
         assert ("team_member_removed", "lea") in {(entry.action, entry.actor) for entry in entries}
@@ -111,7 +112,8 @@ async def test_deleted_teams_stay_restricted_until_an_admin_hands_their_conversa
         for team in ("sales", "support"):  # the restriction outlasts the last team
             data_of(await admin.post(f"team/{team}/delete"))
             assert zoe.user not in await list_for(lea) + await list_for(ben)
-        assert data_of(await ask(f"{admin.url}/api/teams", admin.person))["deleted"] == ["sales"]
+        listed = data_of(await ask(f"{admin.url}/api/teams", admin.person))
+        assert (listed["deleted"], listed["deletedNames"]) == (["sales"], {"sales": "Sales"})
         assert zoe.user in await list_for(admin.person, "?team=sales")
         handover = {"act": "give", "team": "", "seen": None}
         data_of(await ask(f"{admin.url}/api/conversations/{zoe.user}/case", admin.person, handover))

@@ -146,6 +146,10 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
             card.section.on_removal(transactions.database, card_id.item_id)
         if card_id.section == "team":
             teams.delete_members(transactions.database, card_id.item_id)
+            if card.exists:  # its conversations still show the name
+                name = msgspec.json.encode({"name": card.config.name}).decode()
+                row_id = CardId(stored_settings.DELETED_TEAM, card_id.item_id)
+                stored_settings.save(transactions.database, row_id, CardRow(name, 1, edit.now_ms))
             if (routing := edit.card(ROUTING)).config.default_team == card_id.item_id:
                 edit.change(routing, {"default_team": None})
 

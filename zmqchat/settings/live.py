@@ -11,7 +11,7 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.errors import StoreUnavailable
 from zmqchat.settings import rotation
 from zmqchat.settings.mail_accounts import MailAccount
-from zmqchat.settings.merging import MergedSettings, SettingsSources
+from zmqchat.settings.merging import MergedSettings, SettingsSources, decode_values
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import teams
 from zmqchat.store.accounts.staff_cache import StaffCache
@@ -91,6 +91,16 @@ class LiveSettings:
         """Whether nodes.yaml sets this value."""
         card = self.merged.cards.get(CardId(section, item_id))
         return card is not None and path in card.locked
+
+    @property
+    def team_names(self) -> dict[str, str]:
+        """The names by id, including those of teams that an admin has deleted."""
+        deleted = {
+            card.item_id: str((decode_values(row) or {}).get("name", card.item_id))
+            for card, row in self._stored.cards.items()
+            if card.section == stored_settings.DELETED_TEAM
+        }
+        return deleted | {team.id: team.name for team in self.config.teams}
 
     def on_change(self, callback: Callable[[], object]) -> None:
         """Call a function after each change, in the event loop."""

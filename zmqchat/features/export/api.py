@@ -51,7 +51,7 @@ class TranscriptHandler(AttachmentHandler, CancellingHandler):
         )
         transcript, last_seq = await self.while_connected(reading)
         language, config = self.get_query_argument("language", ""), services.config
-        teams = {team.id: team.name for team in config.teams}
+        teams = services.settings.team_names
         document = TranscriptDocument(transcript, language, zone, teams, config.phrases)
         stream = TranscriptStream(services.store, transcript, last_seq)
         name = f"conversation{'-internal' if internal else ''}.{extension}"

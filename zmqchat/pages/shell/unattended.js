@@ -3,7 +3,8 @@
  * so does the text that any staff page shows before she leaves.
  *
  * @typedef {import("../client/protocol.js").TeamInfo} TeamInfo
- * @typedef {{teams: TeamInfo[], restricted: boolean, deleted?: string[]}} TeamList if restricted,
+ * @typedef {{teams: TeamInfo[], restricted: boolean, deleted?: string[],
+ *   deletedNames?: Record<string, string>}} TeamList if restricted,
  *   agents see only their teams' conversations; `deleted` teams still have conversations
  *
  * @typedef {object} LeftChats

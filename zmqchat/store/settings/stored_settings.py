@@ -12,6 +12,8 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTable
 from zmqchat.store.settings import shared_values
 
+DELETED_TEAM = "deleted_team"  # the section of rows that hold only a deleted team's last name
+
 
 class CardRow(NamedTuple):
     """A stored settings section. The defaults represent a section that was never saved."""

@@ -8,7 +8,7 @@ from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.i18n.catalogues import choose_text
 from zmqchat.protocol.names import MAX_NAME_CHARS, get_customer_site
 from zmqchat.protocol.scopes import Scope
-from zmqchat.settings.teams import TeamDirectory
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import teams
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
@@ -31,12 +31,13 @@ class TeamRoster(msgspec.Struct):
     members: list[Membership]
 
 
-class TeamList(msgspec.Struct):
+class TeamList(msgspec.Struct, rename="camel"):
     """All teams, and whether agents are restricted to their own teams' conversations."""
 
     teams: list[TeamRoster]
     restricted: bool
     deleted: list[str]  # the ids of deleted teams that still have conversations
+    deleted_names: dict[str, str]  # their last names by id, except for teams from nodes.yaml
 
 
 class MembershipChange(msgspec.Struct, forbid_unknown_fields=True):
@@ -54,12 +55,15 @@ class OfferedTeam(msgspec.Struct):
     label: str
 
 
-def _team_list(directory: TeamDirectory) -> TeamList:
+def _team_list(settings: LiveSettings) -> TeamList:
+    directory, names = settings.teams, settings.team_names
     rosters = {team.id: TeamRoster(team.id, team.name, []) for team in directory.by_id.values()}
     for name, account in sorted(directory.staff.items()):
         for team in account.teams & rosters.keys():
             rosters[team].members.append(Membership(name, team in account.led_teams))
-    return TeamList(list(rosters.values()), directory.restricted, sorted(directory.deleted))
+    deleted = sorted(directory.deleted)
+    deleted_names = {team: names[team] for team in deleted if team in names}
+    return TeamList(list(rosters.values()), directory.restricted, deleted, deleted_names)
 
 
 class TeamsHandler(ApiHandler):
@@ -76,7 +80,7 @@ class TeamsHandler(ApiHandler):
     async def get(self) -> None:
         """To create or change a team, use the settings section `team`."""
         await self.services.settings.reload()
-        self.respond(_team_list(self.services.teams))
+        self.respond(_team_list(self.services.settings))
 
 
 class TeamMembersHandler(ApiHandler):
@@ -106,7 +110,7 @@ class TeamMembersHandler(ApiHandler):
             teams.set_member, team, user, member=body.member, lead=body.lead, by=self.caller.user
         )
         await services.settings.propagate_change()
-        self.respond(_team_list(services.teams))
+        self.respond(_team_list(services.settings))
 
     def _check_lead(self, team: str, user: str, change: MembershipChange) -> None:
         directory = self.services.teams

@@ -41,7 +41,7 @@ export class TeamDirectory {
   get withDeleted() {
     const deleted = (this.list.deleted ?? []).map((id) => ({
       id,
-      name: this.#t("routing.deleted", { id }),
+      name: this.#t("routing.deleted", { id: this.list.deletedNames?.[id] ?? id }),
       members: [],
     }));
     return [...this.all, ...deleted];
