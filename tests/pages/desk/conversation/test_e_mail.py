@@ -192,10 +192,13 @@ def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     reply_to(desk.bubble("When?"))
     page.get_by_role("button", name=f"Add {bob.address}").click()
     page.locator("#text").fill("Today")
+    label = {"name": "label.txt", "mimeType": "text/plain", "buffer": b"Tent"}
+    page.locator("#picker").set_input_files(label)
     page.locator("#send-more").click()
     page.locator("#send-later").click()
     page.locator("#later-options").get_by_role("option").first.click()
     expect(page.locator("#scheduled")).to_contain_text(re.compile(f"{bob.address}.*Subject: Tent"))
+    expect(page.locator("#scheduled")).to_contain_text("label.txt")
     expect(notice).to_be_hidden()
     page.get_by_role("button", name="Send now").click()
     assert [one["Subject"] for one in bob.await_mails(1)] == ["Re: Tent"]

@@ -14,7 +14,7 @@ import { describeError } from "../../net/failures.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { KEY } from "../../client/protocol.js";
-import { byId, make, setText } from "../../ui/dom.js";
+import { byId, icon, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
@@ -292,7 +292,8 @@ class ScheduledList {
       button.addEventListener("click", ({ detail }) => detail > 1 || run());
       return button;
     });
-    return make("li", "", make("span", "quote", make("strong"), text), ...buttons);
+    const files = message.letter?.files.map(({ name }) => make("small", "", icon("attach"), " ", make("bdi", "", name))) ?? [];
+    return make("li", "", make("span", "quote", make("strong"), text, ...files), ...buttons);
   }
 
   /** @param {ScheduledMessage} message */
