@@ -163,7 +163,8 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     note = desk.note
     desk.write_note("one")
     wait_for(desk, 1, asked)
-    asked.pop().fulfill(json={"code": 0, "msg": "not now"})
+    asked.pop().fulfill(json={"code": 0, "msg": "not now", "error": "bad_argument"})
+    expect(desk.page.locator("#toasts")).to_contain_text("Your text is kept, but was not sent: a v")
     expect(note).to_have_value("one")
     expect(note).to_be_focused()
     note.press("Enter")

@@ -27,6 +27,7 @@ import { describeCountdown, describeLetter, describeUndo, isUndoing, listHeldLet
 import { letterStore } from "../letters/state/desk-store.js";
 import { gapReplayed } from "../state/signals.js";
 import { ownAnswerWatchers } from "./colleague-answers.js";
+import { describeKeptText } from "./kept-text.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
 
@@ -190,7 +191,7 @@ class ScheduledList {
     const { clientId, receiver } = message;
     ownMessages.onSending({ clientId });
     const { response, refusal } = await noteForm.pending.submit({ kind: "schedule", conversation: receiver, message });
-    if (refusal) showError(describeError(refusal));
+    if (refusal) showError(describeKeptText(refusal));
     restoreIfFree(clientId);
     const dueAt = response?.data.dueAt;
     const others = this.#messages.data?.filter((one) => one.clientId !== clientId);
