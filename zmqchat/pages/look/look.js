@@ -1,6 +1,7 @@
 /** The appearance page: a site owner previews the widget and copies its script tag. */
 
 import { copyText } from "../ui/browser/clipboard.js";
+import "../ui/cut-text.js";
 import { byId, setText } from "../ui/dom.js";
 import "../ui/theme.js";
 import { t, currentLanguage } from "../ui/i18n.js";

@@ -11,6 +11,7 @@ import { Standby } from "./standby.js";
 import { accessProxy } from "../client/access-proxy.js";
 import { hasLeadAccess } from "../net/account.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
+import "../ui/cut-text.js";
 import { byId } from "../ui/dom.js";
 import { activatePreferencesMenu } from "../ui/preferences-menu.js";
 

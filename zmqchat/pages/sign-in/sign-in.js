@@ -10,6 +10,7 @@ import { describeFactorError } from "../shell/factors/dialogs.js";
 import { SUPPORTS_PASSKEYS } from "../shell/factors/passkeys.js";
 import { runSecondStep, signInWithPasskey } from "../shell/factors/sign-in.js";
 import { currentAccount, requestOwnNode, setFirstPassword, signIn, takeSignOutReason } from "../net/account.js";
+import "../ui/cut-text.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import {

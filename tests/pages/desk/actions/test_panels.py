@@ -24,7 +24,13 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     expect(panel.get_by_label("Remind me to")).to_be_focused()
     expect(panel).to_contain_text("Odile is waiting for an answer")
     expect(panel.get_by_role("option", name="Until the customer writes")).to_have_count(0)
+    keys.insert_text("x" * 257)
+    reminder = panel.get_by_label("Remind me to")
+    warning = "The text was shortened to 200 characters."
+    expect(reminder).to_have_js_property("validationMessage", warning)
+    keys.press("ControlOrMeta+a")
     keys.insert_text("ask the carrier")
+    expect(reminder).to_have_js_property("validationMessage", "")
     keys.press("ArrowUp")
     panel.get_by_label("Date and time").fill("2020-01-01T09:00")
     keys.press("Enter")
