@@ -224,8 +224,12 @@ def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[s
     alert = customer.page.locator("#file-problem")
     mime = "application/x-msdownload"
     choose(customer, TEXT, {"name": "run.exe", "mimeType": mime, "buffer": b"MZ"})
-    expect(alert).to_have_text("run.exe: files of this kind cannot be sent.")
+    expect(alert).to_have_text(
+        "run.exe: files of this kind cannot be sent. You can send it in a ZIP file."
+    )
     expect(chosen(customer)).to_contain_text(["notes.txt"])
+    choose(customer, {"name": "page.xml", "mimeType": "text/xml", "buffer": b"<a/>"})
+    customer.page.get_by_role("button", name="Remove page.xml.txt").click()
     choose(customer, {**TEXT, "name": "none.txt", "buffer": b""})
     expect(alert).to_have_text("none.txt is empty.")
     customer.page.evaluate(

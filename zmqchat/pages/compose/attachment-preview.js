@@ -9,7 +9,7 @@
  */
 
 import { byId, icon, make, setText } from "../ui/dom.js";
-import { isPicture, validateFile, formatSize, getMediaType } from "./file-kinds.js";
+import { isPicture, validateFile, formatSize, getMediaType, getSentName } from "./file-kinds.js";
 import { watchFiles } from "./file-input.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { FILE_TYPES } from "./limits.js";
@@ -160,7 +160,7 @@ function makeRow({ file, url }, onRemove) {
   const remove = make("button", "quiet", icon("remove"));
   remove.type = "button";
   remove.addEventListener("click", onRemove);
-  const labels = make("span", "names", make("bdi", "name", file.name), make("span", "size"));
+  const labels = make("span", "names", make("bdi", "name", getSentName(file)), make("span", "size"));
   return make("li", "chosen", make("span", "sign", thumbnail), labels, remove);
 }
 
@@ -171,5 +171,5 @@ function makeRow({ file, url }, onRemove) {
 function updateRow(row, { file }) {
   const [, labels, remove] = /** @type {HTMLElement[]} */ ([...row.children]);
   setText(/** @type {HTMLElement} */ (labels.lastElementChild), formatSize(file.size));
-  remove.setAttribute("aria-label", t("files.remove", { name: file.name }));
+  remove.setAttribute("aria-label", t("files.remove", { name: getSentName(file) }));
 }

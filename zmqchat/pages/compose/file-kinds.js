@@ -99,12 +99,23 @@ export function getMediaType(file) {
 }
 
 /**
+ * Return the name under which a file is sent. Nodes add ".txt" to a text that a browser could run.
+ * @param {File} file
+ */
+export function getSentName(file) {
+  const { name } = file;
+  const extension = /\.(\w+)$/.exec(name)?.[1].toLowerCase() ?? "";
+  const keepsName = extension === "xml" ? TAKES_OTHERS : extension in MEDIA_TYPES;
+  return keepsName || getMediaType(file) !== "text/plain" ? name : `${name}.txt`;
+}
+
+/**
  * Return the metadata of a file that is not uploaded yet.
  * @param {File} file
  * @returns {FileMetadata}
  */
 export function getFileMetadata(file) {
-  return { id: "", name: file.name, type: getMediaType(file), bytes: file.size };
+  return { id: "", name: getSentName(file), type: getMediaType(file), bytes: file.size };
 }
 
 /**
@@ -114,9 +125,11 @@ export function getFileMetadata(file) {
 export function validateFile(file) {
   const { name, size } = file;
   const type = getMediaType(file);
-  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return t("files.bad_type", { name });
+  const advice = FILE_TYPES.includes("application/zip") ? ` ${t("files.try_zip")}` : "";
+  const isAllowed = FILE_TYPES.includes(type) || SNIFFED_TYPES.test(type);
+  if (!isAllowed) return t("files.bad_type", { name }) + advice;
   if (TAKES_OTHERS && new RegExp(metaContent("zmqchat-program-name"), "i").test(name)) {
-    return `${name}: ${describeErrorCode("program", t("refused.file_type"))}`;
+    return `${name}: ${describeErrorCode("program", t("refused.file_type"))}.${advice}`;
   }
   if (size === 0) return t("files.empty", { name });
   if (size <= MAX_FILE_BYTES || isScalable(type)) return null;
