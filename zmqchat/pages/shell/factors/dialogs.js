@@ -18,6 +18,7 @@ import { Refused } from "../../client/rest.js";
 import { copyText } from "../../ui/browser/clipboard.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { IS_LOCALHOST } from "../forms/local-address.js";
 import { createPasskey, getPasskey, SUPPORTS_PASSKEYS } from "./passkeys.js";
 import { openDialog } from "../../ui/dialog.js";
 import { whileSaving } from "../../ui/readiness.js";
@@ -58,7 +59,9 @@ export async function addFactor({ challenge, passkey, setup }, send, intro) {
       button(t("factor.add_passkey"), () => dialog.run(addPasskey, "factor.wrong_passkey")),
     );
   } else {
-    dialog.add(hint(t("factor.needs_https")));
+    const isLoopback = IS_LOCALHOST && location.hostname !== "localhost";
+    const address = location.origin.replace(location.hostname, "localhost");
+    dialog.add(hint(isLoopback ? t("factor.use_localhost", { address }) : t("factor.needs_https")));
   }
   const image = Object.assign(make("img"), { src: setup.qrCode, alt: t("factor.qr_code") });
   dialog.add(
