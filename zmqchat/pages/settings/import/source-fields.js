@@ -66,6 +66,7 @@ export class SourceFields {
     for (const { name, control, read, isOptional } of this.#entries) {
       if (!control.get() && !isOptional) return [name, t("invalid.required")];
       if (read?.(control.get()) === null) return [name, t("messenger.invalid")];
+      if (name === "url" && /^http:/i.test(control.get())) return [name, t("invalid.https_required")];
       const problem = name === "uploads" && this.#checkFiles(status);
       if (problem) return [name, problem];
     }

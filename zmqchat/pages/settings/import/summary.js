@@ -73,12 +73,13 @@ function makeTable({ added }, isDryRun) {
 }
 
 /** @param {Report} report */
-function describeMessages({ firstTime, lastTime, knownMessages }) {
+function describeMessages({ added, firstTime, lastTime, knownMessages }) {
   const lines = [];
   if (firstTime && lastTime) {
     const [first, last] = [firstTime, lastTime].map((time) => formatDate(new Date(time)));
     lines.push(t("import.period", { first, last }));
   }
+  if (added.files) lines.push(t("import.files_count"));
   if (knownMessages) lines.push(t("import.known", { number: formatNumber(knownMessages) }));
   return lines;
 }
