@@ -3,13 +3,22 @@
 import asyncio
 import logging
 import math
+from unittest import mock
 
 import pytest
 
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
 from zmqchat.jobs import Jobs
-from zmqchat.tasks import GRID_S, Batcher, PeriodicTask, Tasks, align_to_grid, wait_shared
+from zmqchat.tasks import (
+    GRID_S,
+    Batcher,
+    PeriodicTask,
+    SharedTimers,
+    Tasks,
+    align_to_grid,
+    wait_shared,
+)
 
 
 async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -171,3 +180,12 @@ async def test_a_shared_failure_after_its_caller_has_left_is_not_logged(caplog):
     with pytest.raises(OSError, match="unreachable"):
         await wait_shared(shared)
     assert not caplog.records
+
+
+async def test_timers_of_one_grid_point_expire_together_unless_cancelled() -> None:
+    timers, events = SharedTimers(), [asyncio.Event() for _ in range(3)]
+    with mock.patch.object(asyncio.get_running_loop(), "time", return_value=0.0):
+        cancels = [timers.start(event, 1.0) for event in events]  # long overdue afterwards
+    cancels[0]()
+    await events[1].wait()
+    assert [event.is_set() for event in events] == [False, True, True]

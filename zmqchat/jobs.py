@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from zmqchat.tasks import OutageLog, PeriodicTask, Tasks
+from zmqchat.tasks import OutageLog, PeriodicTask, SharedTimers, Tasks
 
 
 class Jobs:
@@ -22,6 +22,7 @@ class Jobs:
         self._report = report
         self._has_timers = has_timers
         self._outage_log = OutageLog()
+        self._timers = SharedTimers()
         self._group = Tasks(self.failed.set)
         self._loops: dict[PeriodicTask, asyncio.Task[None]] = {}
 
@@ -38,6 +39,7 @@ class Jobs:
             if task not in self._loops:
                 task.has_timer = self._has_timers
                 task.outage_log = self._outage_log
+                task.timers = self._timers
                 loop = task.run() if is_essential else task.supervise(self._report)
                 self._loops[task] = self._group.spawn(loop)
         if is_essential:

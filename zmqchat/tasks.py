@@ -5,7 +5,6 @@ import contextlib
 import itertools
 import logging
 import math
-import random
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import Any
@@ -19,6 +18,7 @@ BATCH_PAUSE_S = 0.02
 RESTART_AFTER_S = 60.0  # after an unexpected error in a supervised task
 OUTAGE_QUIET_S = 600.0  # tasks that fail within this time after a warning share that warning
 GRID_S = 0.5  # timers expire on this grid, because waking the process costs more than most polls
+WIDE_GRIDS_S = (5.0, 1.0)  # for multiples of these, so that the same polls always meet
 _GRID_ORIGIN = round(time.monotonic(), 3)  # differs between nodes, so that they don't query in step
 _TIMER_ERROR_S = 0.002  # uvloop counts whole milliseconds
 
@@ -145,11 +145,6 @@ async def run_in_batches[T](values: Iterable[T], work: Callable[[T], object]) ->
         await asyncio.sleep(BATCH_PAUSE_S)
 
 
-def jittered(interval_s: float, rng: random.Random) -> float:
-    """Vary an interval by up to a fifth, so that the nodes don't query in step."""
-    return interval_s * rng.uniform(0.8, 1.2)
-
-
 def align_to_grid(now: float, delay_s: float, grid_s: float = GRID_S) -> float:
     """Shorten a delay, by at most half, so that it ends together with other timers.
 
@@ -159,6 +154,37 @@ def align_to_grid(now: float, delay_s: float, grid_s: float = GRID_S) -> float:
         return delay_s
     excess_s = (now + delay_s - _GRID_ORIGIN + _TIMER_ERROR_S) % grid_s - _TIMER_ERROR_S
     return max(delay_s - excess_s, delay_s / 2)
+
+
+class SharedTimers:
+    """Sets the events of one grid point in one callback, so that their tasks can share a query."""
+
+    def __init__(self) -> None:
+        self._timers: dict[float, tuple[asyncio.TimerHandle, list[asyncio.Event]]] = {}
+
+    def start(self, event: asyncio.Event, delay_s: float) -> Callable[[], None]:
+        """Set ``event`` after at most ``delay_s``. Return a function, to be called in any case."""
+        loop = asyncio.get_running_loop()
+        now = loop.time()
+        grid_s = next((one for one in WIDE_GRIDS_S if delay_s % one == 0), GRID_S)
+        delay_s = align_to_grid(now, delay_s, grid_s)
+        key = round(now + delay_s - _GRID_ORIGIN, 3)
+        if key not in self._timers:
+            self._timers[key] = loop.call_later(delay_s, self._expire, key), []
+        timer, events = entry = self._timers[key]
+        events.append(event)
+
+        def cancel() -> None:
+            events.remove(event)
+            if not events and self._timers.get(key) is entry:
+                timer.cancel()
+                del self._timers[key]
+
+        return cancel
+
+    def _expire(self, key: float) -> None:
+        for event in self._timers.pop(key)[1]:
+            event.set()
 
 
 class OutageLog:
@@ -208,20 +234,19 @@ class PeriodicTask:
         self._wake = asyncio.Event()
         self._one_run = asyncio.Lock()
         self._is_waiting = False
-        self._timer: asyncio.TimerHandle | None = None
+        self._cancel_timer: Callable[[], None] | None = None
         self.is_failing = False  # whether the database was unavailable during the last run
         self.last_success_began = -math.inf  # by `time.monotonic`
         self.outage_log = OutageLog()
+        self.timers = SharedTimers()
 
     def run_soon(self) -> None:
         self._wake.set()
 
     def resume(self) -> None:
         """Set the timer if the task is needed, and is waiting without one."""
-        if self._is_waiting and self._timer is None and self.has_timer and self.is_needed():
-            loop = asyncio.get_running_loop()
-            delay_s = align_to_grid(loop.time(), self.interval_s())
-            self._timer = loop.call_later(delay_s, self._wake.set)
+        if self._is_waiting and self._cancel_timer is None and self.has_timer and self.is_needed():
+            self._cancel_timer = self.timers.start(self._wake, self.interval_s())
 
     async def run_once(self) -> None:
         async with self._one_run:
@@ -276,9 +301,9 @@ class PeriodicTask:
                 self.resume()
                 await self._wake.wait()
             finally:
-                if self._timer is not None:
-                    self._timer.cancel()
-                self._is_waiting, self._timer = False, None
+                if self._cancel_timer is not None:
+                    self._cancel_timer()
+                self._is_waiting, self._cancel_timer = False, None
             if (remaining_s := started + min_s - loop.time()) > 0:
                 await asyncio.sleep(remaining_s)
         self._wake.clear()

@@ -2,7 +2,6 @@
 
 import tempfile
 from pathlib import Path
-from unittest import mock
 
 from zmqchat.config import Config, Node
 from zmqchat.jobs import Jobs
@@ -28,8 +27,8 @@ then competes for the lease.
 
 A periodic task runs on every node. Many also run at once after a change, or more often while they
 have work. An unexpected error in an *essential* task stops the node; any other task is reported,
-and restarted after a minute. Timers expire up to half a second early, on a common grid, so that an
-idle node seldom wakes.
+and restarted after a minute. Timers may expire early, but never late: they share a grid, so that an
+idle node seldom wakes, and its polls share one statement.
 
 | Task | Interval | |
 |---|---|---|
@@ -56,8 +55,7 @@ def _row(jobs: Jobs, task: PeriodicTask) -> str:
 
 async def text() -> str:
     """Return the expected content of the file."""
-    without_jitter = mock.patch("random.Random.uniform", lambda _, low, high: (low + high) / 2)
-    with tempfile.TemporaryDirectory() as folder, without_jitter:
+    with tempfile.TemporaryDirectory() as folder:
         own = Node(name="n1", http="127.0.0.1:0")
         config = Config(nodes=[own], database=f"sqlite:///{folder}/chat.db")
         async with running(config, own, has_timers=False) as node:

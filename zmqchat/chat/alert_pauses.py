@@ -43,7 +43,7 @@ class PauseReporter:
         # A session that opens during the read may know a newer state, so it waits for the next run.
         if not (sessions := list(self._sent_ends)):
             return
-        ends = await self._store.read(alert_preferences.read_pause_ends, self._now_ms())
+        ends = await self._store.poll(alert_preferences.read_pause_ends, self._now_ms())
         for session in sessions:
             end = ends.get(session.user)
             if session in self._sent_ends and self._sent_ends[session] != end:

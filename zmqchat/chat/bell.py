@@ -79,7 +79,7 @@ class Bell:
         if not (sessions := list(self._sent_states)):
             return
         viewers = {session.user: session.viewer for session in sessions}
-        states = await self._store.read(_read_unread_states, viewers)
+        states = await self._store.poll(_read_unread_states, viewers)
         for session in sessions:
             state = states[session.user]
             if session in self._sent_states and self._sent_states[session] != state:

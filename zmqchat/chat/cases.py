@@ -69,6 +69,7 @@ from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.channels import blocking
 from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import ConversationState
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs.timed_worker import TimedJob
@@ -377,12 +378,15 @@ class Cases:
 def snooze_job(
     store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry | None], None]
 ) -> TimedJob:
+    def list_due(database: Database) -> list[str]:
+        return snooze.list_due(database, now_ms())
+
     async def is_due() -> bool:
-        return bool(await store.read(snooze.list_due, now_ms()))
+        return bool(await store.read(list_due))
 
     async def step() -> None:
-        for conversation in await store.read(snooze.list_due, now_ms()):
+        for conversation in await store.read(list_due):
             if update := await store.write(cases.handle, conversation, SnoozeDue()):
                 publish(conversation, *update)
 
-    return TimedJob("snoozed cases", is_due, step)
+    return TimedJob("snoozed cases", is_due, step, may_be_due=list_due)

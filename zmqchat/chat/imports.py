@@ -26,7 +26,7 @@ class ImportWatcher:
             return
         # After the first check, an import is found whatever its date.
         window = await self._position.begin() if self._imported_ms is None else None
-        imported_ms = await self._store.read(imported.last_import_ms)
+        imported_ms = await self._store.poll(imported.last_import_ms)
         is_new = imported_ms > window.since_ms if window else imported_ms != self._imported_ms
         self._imported_ms = imported_ms
         if is_new:

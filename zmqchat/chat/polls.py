@@ -4,12 +4,11 @@ The ``DatabaseChanged`` frame only names the job to run. A lost one causes nothi
 CLI commands need not join the mesh.
 """
 
-import random
 from collections.abc import Awaitable, Callable
 
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.mesh_frames import DatabaseChanged
-from zmqchat.tasks import PeriodicTask, jittered
+from zmqchat.tasks import PeriodicTask
 
 POLL_INTERVAL_S = 5.0
 
@@ -17,14 +16,13 @@ POLL_INTERVAL_S = 5.0
 class DatabasePolls:
     """The subscribers to ``DatabaseChanged`` on one node."""
 
-    def __init__(self, bus: Bus, rng: random.Random) -> None:
+    def __init__(self, bus: Bus) -> None:
         self._bus = bus
-        self._rng = rng
         self._tasks: list[PeriodicTask] = []
 
     def add(self, description: str, poll: Callable[[], Awaitable[object]]) -> PeriodicTask:
         """Return a subscribed task, which the caller must start."""
-        task = PeriodicTask(description, poll, lambda: jittered(POLL_INTERVAL_S, self._rng))
+        task = PeriodicTask(description, poll, lambda: POLL_INTERVAL_S)
         self.subscribe(task)
         return task
 

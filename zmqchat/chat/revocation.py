@@ -14,7 +14,6 @@ known to this node. If no name matches, agents get an ERASED event without a nam
 
 import asyncio
 import logging
-import random
 from collections.abc import Iterable, Sequence
 
 from zmqchat.chat.lists.desk_lists import DeskLists
@@ -31,7 +30,7 @@ from zmqchat.store.accounts import access_checks, accounts, link_access, returns
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log, erased_names
 from zmqchat.store.db.records import Access, AccountRecord, AuditEntry, Erasure
-from zmqchat.tasks import PeriodicTask, Tasks, jittered
+from zmqchat.tasks import PeriodicTask, Tasks
 
 log = logging.getLogger(__name__)
 
@@ -53,12 +52,11 @@ class Revocation:
         lists: DeskLists,
         node: str,
         should_check_passwords: bool,
-        rng: random.Random,
     ) -> None:
         self.recheck = PeriodicTask(
             "check for revoked sessions",
             self._recheck,
-            lambda: jittered(ACCOUNT_RECHECK_S, rng),
+            lambda: ACCOUNT_RECHECK_S,
         )
         self.recheck_count = 0
         self._store = store
@@ -85,9 +83,11 @@ class Revocation:
         # Skip sessions that open during these reads: their accounts may have been re-enabled since
         # being read. Such sessions are checked when they open.
         sessions_before = set(self._hub.sessions)
-        changed_accounts = await self._store.read(accounts.changed_since, since_ms)
-        erasures = await self._store.read(erased_names.erased_since, since_ms)
-        signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
+        changed_accounts, erasures, signed_out = await asyncio.gather(
+            self._store.poll(accounts.changed_since, since_ms),
+            self._store.poll(erased_names.erased_since, since_ms),
+            self._store.poll(access_checks.signed_out_since, since_ms),
+        )
         for account in changed_accounts:
             sessions = self._hub.sessions_by_user(account.name)
             self._check_account(

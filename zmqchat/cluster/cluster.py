@@ -34,6 +34,7 @@ from zmqchat.timeouts import scaled
 
 log = logging.getLogger(__name__)
 
+ROUND_UP_S = 0.0005  # uvloop rounds to milliseconds, and a timer that is early would spin
 FROZEN_AFTER_S = scaled(4.0)  # clients abandon a handshake after 5 s
 THAW_S = 3.0  # to work off the requests that have waited meanwhile
 MAX_NAMED_STRANGERS = 5
@@ -325,7 +326,7 @@ class Cluster:
         self._arm_timer()
 
     def _arm_timer(self) -> None:
-        wake_at = max(self._engine.next_wakeup, self._loop.time())
+        wake_at = max(self._engine.next_wakeup + ROUND_UP_S, self._loop.time())
         if self._timer is not None:
             if self._wake_at <= wake_at:
                 return

@@ -63,6 +63,7 @@ class Peers:
         self._rng = rng
         self._state = state
         self._now = now
+        self._table: list[NodeRecord] = []  # as last read, with this node
         self._records: dict[int, NodeRecord] = {}
         self.admission = Admission(own.number, own.incarnation)
         self._url_counts: collections.Counter[str] = collections.Counter()
@@ -79,9 +80,7 @@ class Peers:
     async def refresh(self) -> None:
         """Read the table, and connect to the nodes in it."""
         read_at = self._now()
-        records = {
-            record.number: record for record in await self._store.read(nodes.list_registered)
-        }
+        records = {record.number: record for record in await self._read_table()}
         self.admission.on_table({one.number: one.incarnation for one in records.values()}, read_at)
         own = records.pop(self.own.number, None)
         had_unheard = self.has_unheard
@@ -108,6 +107,13 @@ class Peers:
         await self._unregister_unresponsive(self._now())
         if is_running and self._now() >= self._renew_at:
             await self._renew()
+
+    async def _read_table(self) -> list[NodeRecord]:
+        """A node that was alone only asks whether that has changed."""
+        table = self._table
+        if len(table) != 1 or await self._store.poll(nodes.has_other_record, table[0]):
+            table = self._table = await self._store.read(nodes.list_registered)
+        return table
 
     async def _renew(self) -> None:
         unlisted = await self._store.read(nodes.get_unlisted, self.own.number, self.own.incarnation)
@@ -193,6 +199,15 @@ class Peers:
         """Return each registered peer's health: alive, suspect, down, or "unheard" (never seen)."""
         peers = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
         return {name: "unheard" if peer is None else peer.health.value for name, peer in peers}
+
+    def silence_by_name(self) -> dict[str, float]:
+        """Return the seconds since each suspect or down peer was last heard."""
+        peers = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
+        return {
+            name: self._now() - peer.last_seen_at
+            for name, peer in peers
+            if peer is not None and peer.health is not Health.ALIVE
+        }
 
     def has_just_lost(self, name: str, incarnation: int) -> bool:
         return any(

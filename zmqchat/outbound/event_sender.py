@@ -165,12 +165,18 @@ class EventSender(Sender[int, _Due]):
         await self._reader.stop()
 
     async def _find_due(self, busy: Collection[int], limit: int) -> dict[int, _Due]:
-        if not await self._hold_lease():
-            self.waiting = 0
-            return {}
+        # The renewal comes last, so that the read can share a statement with other polls.
+        if self._lease.is_held or await self._hold_lease():
+            due = await self._find_due_as_holder(busy, limit)
+            if await self._hold_lease():
+                return due
+        self.waiting = 0
+        return {}
+
+    async def _find_due_as_holder(self, busy: Collection[int], limit: int) -> dict[int, _Due]:
         if time.monotonic() >= self._next_count_at:
             self._next_count_at = time.monotonic() + COUNT_INTERVAL_S
-            self.waiting = await self._store.read(event_queue.count, self.receiver)
+            self.waiting = await self._store.poll(event_queue.count, self.receiver)
         if time.monotonic() >= self._next_discard_at:
             await self._discard_expired()
         if self.transport.paused:
@@ -185,14 +191,14 @@ class EventSender(Sender[int, _Due]):
         return {conversation: (conversation, events) for conversation, events in due.items()}
 
     async def _read_due(self, busy: Collection[int], limit: int) -> dict[int, list[QueuedEvent]]:
-        read, now_ms = self._store.read, self._now_ms()
+        poll, now_ms = self._store.poll, self._now_ms()
         if not self.transport.reads_ahead:
-            return await read(event_queue.list_due, self.receiver, now_ms, busy, limit)
+            return await poll(event_queue.list_due, self.receiver, now_ms, busy, limit)
         self._sending_notices.intersection_update(busy)
         places = max(0, MAX_CONCURRENT_NOTICES - len(self._sending_notices))
         if 0 < self._notices_due_ms - now_ms <= NOTICE_PAUSE_MS:  # the clock may be set back
             places = 0
-        due = await read(event_queue.read_due, self.receiver, now_ms, busy, limit, places)
+        due = await poll(event_queue.read_due, self.receiver, now_ms, busy, limit, places)
         self._sending_notices.update(key for key, events in due.items() if _are_notices(events))
         return due
 

@@ -49,7 +49,7 @@ class DeliveryReporter:
         )
         if self._hub.agents and can_leave:
             window = await self._position.begin()
-            reports = await self._store.read(delivery_states.changed_since, window.since_ms)
+            reports = await self._store.poll(delivery_states.changed_since, window.since_ms)
             recent = {(r.conversation, r.seq, r.channel, r.state, r.time): r for r in reports}
             for key, report in recent.items():
                 if key not in self._reported:

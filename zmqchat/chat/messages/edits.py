@@ -87,7 +87,7 @@ class MessageEdits:
         self._position.finish(window)
 
     async def _send_new(self, since_ms: int, now_ms: int) -> None:
-        recent_edits = await self._store.read(earlier_texts.edited_since, since_ms)
+        recent_edits = await self._store.poll(earlier_texts.edited_since, since_ms)
         versions = self._versions = {
             e.message: self._versions.get(e.message, 0) for e in recent_edits
         }

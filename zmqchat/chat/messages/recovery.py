@@ -19,7 +19,6 @@ cases and rows were sent. Only a successful recheck proves that no older message
 
 import asyncio
 import math
-import random
 from collections.abc import Callable, Sequence
 
 from zmqchat.chat.cases import Cases
@@ -32,7 +31,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.records import LOOK_BACK_MS
 from zmqchat.store.messages import conversations, versions
 from zmqchat.store.messages.versions import ConversationVersion
-from zmqchat.tasks import PeriodicTask, jittered
+from zmqchat.tasks import PeriodicTask
 
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
@@ -55,7 +54,6 @@ class Recovery:
         cases: Cases,
         rows: RowSender,
         cluster: Cluster,
-        rng: random.Random,
         *,
         on_certain_loss: Callable[[], None],
     ) -> None:
@@ -67,7 +65,6 @@ class Recovery:
         self._cases = cases
         self._rows = rows
         self._cluster = cluster
-        self._rng = rng
         self._now = asyncio.get_running_loop().time
         self._position = PollPosition(store, LOOK_BACK_MS)
         self._swept_at = self._now()
@@ -99,9 +96,7 @@ class Recovery:
     # Rechecks.
 
     def _interval_s(self) -> float:
-        if self._cluster.is_partitioned:
-            return QUICK_RECHECK_S
-        return jittered(RECHECK_S, self._rng)
+        return QUICK_RECHECK_S if self._cluster.is_partitioned else RECHECK_S
 
     def on_recovered(self) -> None:
         """Recheck again soon, since more frames may have been lost."""
@@ -128,7 +123,7 @@ class Recovery:
     async def _recheck_since(self, since_ms: int) -> None:
         limit = BATCH_ROWS
         while True:
-            states = await self._store.read(versions.changed_since, since_ms, limit)
+            states = await self._store.poll(versions.changed_since, since_ms, limit)
             await self._reconcile(states)
             if len(states) < limit:
                 return
@@ -143,7 +138,8 @@ class Recovery:
         count = max(CONVERSATIONS_PER_RECHECK, math.ceil(len(followed) / RECHECKS_PER_ROTATION))
         batch = followed[self._cursor : self._cursor + min(count, MAX_CONVERSATIONS_PER_RECHECK)]
         self._cursor += len(batch)
-        await self._reconcile(await self._store.read(versions.read, batch))
+        if batch:
+            await self._reconcile(await self._store.read(versions.read, batch))
 
     async def _reconcile(self, states: Sequence[ConversationVersion]) -> None:
         self._feeds.reconcile(states)

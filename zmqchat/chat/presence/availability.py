@@ -8,7 +8,6 @@
 """
 
 import asyncio
-import random
 from collections.abc import Callable, Mapping, Sequence, Set
 
 from zmqchat.chat.sessions.hub import Hub, Session
@@ -17,7 +16,7 @@ from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import absence, bots
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import AccountRecord
-from zmqchat.tasks import Batcher, PeriodicTask, jittered
+from zmqchat.tasks import Batcher, PeriodicTask
 
 GRACE_S = 120.0
 AWAY_RECHECK_S = 3.0
@@ -33,13 +32,12 @@ class AgentAvailability:
         store: Store,
         hub: Hub,
         teams: TeamDirectory,
-        rng: random.Random,
         on_change: Callable[[], None],
     ) -> None:
         self.recheck = PeriodicTask(
             "load agent availability",
             lambda: self._away_reads.submit(None),
-            lambda: jittered(AWAY_RECHECK_S, rng),
+            lambda: AWAY_RECHECK_S,
         )
         self._store = store
         self._hub = hub
@@ -126,7 +124,7 @@ class AgentAvailability:
 
     async def _load_away_status(self) -> None:
         connected_before = self._connected
-        absent = await self._store.read(absence.list_absent)
+        absent = await self._store.poll(absence.list_absent)
         self._status_loaded = connected_before & self._connected
         self._bots = frozenset(user for user, is_bot in absent.items() if is_bot)
         self._away = absent.keys() - self._bots

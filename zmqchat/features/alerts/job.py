@@ -105,7 +105,7 @@ class Alerter:
         queue_context: Callable[[], QueueContext],
         wake_senders: Callable[[], object],
     ) -> None:
-        self.job = TimedJob("alerts", self._is_due, self._commit, self._is_costly)
+        self.job = TimedJob("alerts", self._is_due, self._commit, self._is_costly, self._may_be_due)
         self._settings = settings
         self._store = store
         self._queue_context = queue_context
@@ -119,6 +119,10 @@ class Alerter:
 
     def _is_costly(self) -> bool:
         return self._case_count >= MANY_CASES or len(self._settings.teams.staff) >= MANY_AGENTS
+
+    def _may_be_due(self, database: Database) -> bool:
+        now_ms = self._store.time.now_ms()
+        return self._case_count > 0 or unattended.has_waiting_cases(database, now_ms)
 
     async def _is_due(self) -> bool:
         context = self._queue_context()

@@ -76,7 +76,7 @@ class AlertSender(Sender[str, QueuedAlert]):
         if companion is not None and self._has_recovered(companion.transport.gate):
             await self._store.write(queue.retry_now, self._medium)
         self._warn_of_expired()
-        alerts = await self._store.read(queue.read, self._medium)
+        alerts = await self._store.poll(queue.read, self._medium)
         due = [queued for queued in alerts if queued.due_at_ms <= self._now_ms()]
         # Keep the lease between retries, so that one node reports the queue and its failures.
         may_send = (

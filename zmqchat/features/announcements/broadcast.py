@@ -35,7 +35,7 @@ class Announcements:
         return announcement
 
     async def _send_new(self) -> None:
-        unseen = await self._store.read(queries.list_unseen, self._seen_ids)
+        unseen = await self._store.poll(queries.list_unseen, self._seen_ids)
         for announcement, audience in unseen:
             seen_ids = [announcement.id, *self._seen_ids]
             self._seen_ids = sorted(seen_ids, reverse=True)[: queries.TRACKED_IDS]

@@ -32,10 +32,20 @@ class FormerAgents:
         self._reload = Pause()
         self._polled_ms = 0
 
+    def needs_check(self, database: Database, now_ms: int) -> bool:
+        """Whether `have_abandoned_cases` could find anything new."""
+        return (
+            not self._reload.is_active(now_ms)
+            or bool(_select_changed(database, self._polled_ms - LOOK_BACK_MS))
+            or self._have_open_cases(database)
+        )
+
     def have_abandoned_cases(self, database: Database) -> bool:
         self._update(database)
-        has_open = any(_select_open(database, list(names)) for names in batched(self._names))
-        return has_open and bool(abandoned.list_abandoned(database))
+        return self._have_open_cases(database) and bool(abandoned.list_abandoned(database))
+
+    def _have_open_cases(self, database: Database) -> bool:
+        return any(_select_open(database, list(names)) for names in batched(self._names))
 
     def _update(self, database: Database) -> None:
         now_ms = self._clock(database.cursor())

@@ -83,10 +83,15 @@ class FieldIndexer:
         self._writer = writer
         self.indexers = [WordIndexer(transactions, writer, source) for source in _SOURCES]
         self._backfill = ""  # the id of the one that this node is running
+        self._imported_at = ""  # as of the last step
+
+    def has_new_import(self, database: Database) -> bool:
+        return bool(_select_other_import(database, self._imported_at))
 
     def step(self, now_ms: int) -> bool:
         """Index some rows; return whether there may be more."""
         finished, due = _read_backfills(self._transactions.reader)
+        self._imported_at = due.partition("/")[0]
         if due not in (finished, self._backfill):
             self._save_progress("0", since_ms=0)
             self._backfill = due
@@ -128,3 +133,9 @@ def _select_state() -> Any:
     table = SettingTable
     keys = [key_values.FIELDS_BACKFILL, key_values.IMPORTED_AT, key_values.DATABASE_EPOCH]
     return table.select(table.key, table.value).where(table.key.in_(keys))
+
+
+@PreparedQuery
+def _select_other_import(imported_at: str) -> Any:
+    query = SettingTable.select(SettingTable.id).where(SettingTable.key == key_values.IMPORTED_AT)
+    return query.where(SettingTable.value != imported_at)

@@ -44,7 +44,7 @@ from zmqchat.features.search.word_repair import WordRepair
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.ngrams import tokenize
 from zmqchat.store.db import key_values
-from zmqchat.store.db.clock import StoreClock, first_future_id, latest_plausible_ms
+from zmqchat.store.db.clock import Pause, StoreClock, first_future_id, latest_plausible_ms
 from zmqchat.store.db.dialects.base import Database, SearchStatements, expand_rows
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
@@ -64,6 +64,7 @@ IDLE_BATCH_FACTOR = 10
 BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, the pause is this multiple of a step's duration
 MAX_WAIT_S = 20.0  # longest pause under load, since a search scans only 5,000 unindexed messages
 COLLECT_S = 5.0  # while messages keep arriving, wait this long for fuller batches
+MAX_REST_MS = 60_000  # even without a sign of work, the indexer runs this often
 POLL_INTERVAL_S = 1.0  # polling interval while the index is up to date
 
 
@@ -99,16 +100,43 @@ class Indexer:
         self._is_behind = True  # whether the last step left work
         self._is_idle = False
         self._was_overtaken = False  # whether another node indexed a batch of this run first
+        self._rest = Pause()
+        self._was_all_checked = False  # whether `has_work` looked for late commits too
 
     def close(self) -> None:
         """Wait for the current step to finish."""
         self._writer.close()
+
+    @property
+    def is_resting(self) -> bool:
+        """Whether the last run was recent and left nothing, so that `has_work` can be asked."""
+        return self._rest.is_active(self._clock.now_ms())
+
+    def has_work(self, database: Database) -> bool:
+        """Whether `run` may find anything. It can be repeated, and so suits `Store.poll`."""
+        now_ms, self._was_all_checked = self._clock.now_ms(), self._is_collected
+        return (
+            bool(_select_nth_message(database, self._newest_id + 1, first_future_id(now_ms), 0))
+            or any(indexer.has_changes(database, now_ms) for indexer in self._all_word_indexers)
+            or self._field_indexer.has_new_import(database)
+            or (
+                self._was_all_checked
+                and bool(list_unindexed_spans(database, self._indexed_until_ms, 1))
+            )
+        )
+
+    def skip(self) -> float:
+        """Call this instead of `run` if there is no work; return the seconds to wait."""
+        if self._was_all_checked:
+            self._caught_up_at = time.monotonic()
+        return POLL_INTERVAL_S
 
     def run(self, since_ms: int) -> float:
         """Index some messages, customers and notes; return the seconds to wait afterwards.
 
         Changes since the previous run are dated ``since_ms`` or later, so no position stays beyond.
         """
+        self._rest.end()
         self._set_back(since_ms)
         previous_id, self._newest_id = self._newest_id, self._read_newest_id()
         is_due = self._is_step_due(previous_id) and not self._follow_other_node()
@@ -121,6 +149,9 @@ class Indexer:
             self._is_behind = self.step()
         has_messages = self._is_behind and not self._was_overtaken  # leave them to the faster node
         has_more = self.step_words() or has_messages
+        is_complete = not self._is_behind and self._newest_id == self._id_cursor
+        if is_complete and not has_more and self._word_repair.is_done:
+            self._rest.start(self._clock.now_ms(), MAX_REST_MS)
         elapsed_s = time.monotonic() - started
         if self._is_idle:
             pause_s = elapsed_s * (1 / IDLE_DUTY_CYCLE - 1)
@@ -177,9 +208,13 @@ class Indexer:
             _select_nth_message(reader, first_id, self._newest_id, BUSY_MESSAGES - 1)
         )
 
+    @property
+    def _is_collected(self) -> bool:
+        return time.monotonic() - self._caught_up_at > COLLECT_S
+
     def _is_step_due(self, previous_id: int) -> bool:
         """Whether there is a backlog, the last step is old, or messages have stopped arriving."""
-        if self._is_behind or time.monotonic() - self._caught_up_at > COLLECT_S:
+        if self._is_behind or self._is_collected:
             return True
         return self._newest_id == previous_id and self._newest_id != self._id_cursor
 

@@ -28,7 +28,7 @@ class Search:
     def __init__(self, store: Store) -> None:
         self.indexer = Indexer(store.transactions, store.search_statements, store.time)
         self.index_task = PeriodicTask(
-            "index messages", self.index_batch, lambda: self._pause_s, min_s=0
+            "index messages", self._index_if_needed, lambda: self._pause_s, min_s=0
         )
         self.merge_task = PeriodicTask(
             "merge the search index",
@@ -68,6 +68,13 @@ class Search:
             return await self._store.searches.read(search)
         except QueryTimeout:
             raise Refused(ErrorCode.TOO_COMMON) from None
+
+    async def _index_if_needed(self) -> None:
+        self._pause_s = INDEX_RETRY_S  # stays in effect if the next line raises
+        if self.indexer.is_resting and not await self._store.poll(self.indexer.has_work):
+            self._pause_s = self.indexer.skip()
+        else:
+            await self.index_batch()
 
     async def index_batch(self) -> float:
         """Index a batch; return the seconds to wait before the next call.

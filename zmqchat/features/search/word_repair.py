@@ -39,6 +39,10 @@ class WordRepair:
         self._future_rows = [_FutureRows(indexer) for indexer in indexers]
         self._unchecked: dict[WordIndexer, range] | None = None  # None before the first step
 
+    @property
+    def is_done(self) -> bool:
+        return self._unchecked == {} and not any(rows.is_needed for rows in self._future_rows)
+
     def step(self, now_ms: int, highest_ms: int) -> bool:
         """Check some rows; return whether there may be more."""
         reader = self._transactions.reader
@@ -67,12 +71,12 @@ class _FutureRows:
         self._select = PreparedQuery[[int]](lambda now_ms: _select_checksums(changed_at, now_ms))
         self._checksums: set[tuple[Any, ...]] = set()
         self._compared_at = float("-inf")
-        self._is_needed = True
+        self.is_needed = True
         self._changed: list[range] = []  # ids, in ascending order
 
     def step(self, reader: Database, now_ms: int, highest_ms: int) -> bool:
-        self._is_needed |= highest_ms > latest_plausible_ms(now_ms)
-        is_due = self._is_needed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S
+        self.is_needed |= highest_ms > latest_plausible_ms(now_ms)
+        is_due = self.is_needed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S
         if is_due and not self._changed:
             checksums = set(self._select(reader, now_ms))
             self._changed = [
@@ -80,7 +84,7 @@ class _FutureRows:
                 for block, *_ in sorted(checksums - self._checksums)
             ]
             self._checksums, self._compared_at = checksums, time.monotonic()
-            self._is_needed = bool(checksums)
+            self.is_needed = bool(checksums)
         if self._changed:
             rest = self._indexer.check(self._changed[-1])
             self._changed[-1:] = [rest] if rest else []

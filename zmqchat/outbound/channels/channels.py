@@ -96,7 +96,7 @@ class Channels:
     async def fail_stranded(self) -> None:
         """Give up the answers that have expired, or whose channel no longer exists."""
         store, now_ms = self._store, self._context.now_ms()
-        stranded = await store.read(channel_answers.list_stranded, now_ms, set(self.transports))
+        stranded = await store.poll(channel_answers.list_stranded, now_ms, set(self.transports))
         if not stranded or await store.read(restore_hold.is_held):
             return
         for (customer, reason), rows in stranded.items():

@@ -11,6 +11,7 @@ from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import to_returned
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Access, AccountRecord, TokenStatus
 from zmqchat.store.db.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.models import SignOutTable
@@ -100,7 +101,9 @@ def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) 
 
 def signed_out_since(database: Database, since_ms: int) -> set[str]:
     """Return the sign-ins that were revoked at ``since_ms`` or later; see `LOOK_BACK_MS`."""
-    rows: Any = (
-        SignOutTable.select(SignOutTable.sign_in).where(SignOutTable.at >= since_ms).tuples()
-    )
-    return {sign_in for (sign_in,) in rows.bind(database)}
+    return {sign_in for (sign_in,) in _select_signed_out_since(database, since_ms)}
+
+
+@PreparedQuery
+def _select_signed_out_since(since_ms: int) -> Any:
+    return SignOutTable.select(SignOutTable.sign_in).where(SignOutTable.at >= since_ms)

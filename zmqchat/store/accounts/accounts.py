@@ -596,6 +596,10 @@ def changed_since(database: Database, since_ms: int) -> list[AccountRecord]:
     Times are those of `Store.time_ms`. A change becomes visible some time after its timestamp, so
     callers that poll must look back by `LOOK_BACK_MS`.
     """
-    return read(
-        database, (UserTable.changed_at >= since_ms) & (UserTable.changed_at > UserTable.created_at)
-    )
+    return [account_from_row(row) for row in _select_changed(database, since_ms)]
+
+
+@PreparedQuery
+def _select_changed(since_ms: int) -> Any:
+    query = UserTable.select(*ACCOUNT_ROW).where(UserTable.changed_at >= since_ms)
+    return query.where(UserTable.changed_at > UserTable.created_at)

@@ -92,9 +92,11 @@ def to_silent(name_hash: str) -> str:
 
 def erased_since(database: Database, since_ms: int) -> list[Erasure]:
     """List erasures at ``since_ms`` or later, oldest first; see `accounts.changed_since`."""
-    query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at).order_by(
-        ErasureTable.erased_at
-    )
-    recent = query.where(ErasureTable.erased_at >= since_ms)
-    erasures = (Erasure(*row) for row in fetch_rows(database, recent))
+    erasures = (Erasure(*row) for row in _select_since(database, since_ms))
     return [one for one in erasures if not one.name_hash.startswith(_SILENT)]
+
+
+@PreparedQuery
+def _select_since(since_ms: int) -> Any:
+    query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at)
+    return query.where(ErasureTable.erased_at >= since_ms).order_by(ErasureTable.erased_at)

@@ -83,7 +83,7 @@ class ReaderSupervisor[Account](abc.ABC):
             self._readers[channel] = wanted[channel], await self._create(wanted[channel], lease)
         if not wanted:
             return
-        if await self._store.read(restore_hold.is_held):
+        if await self._store.poll(restore_hold.is_held):
             await self.stop()
             return
         for _, reader in self._readers.values():

@@ -5,10 +5,16 @@ A lease is a row in the settings table, with the value ``HOLDER EXPIRY_MS``.
 
 import math
 import time
+import weakref
+from typing import Any
+
+from peewee import fn
 
 from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.models import SettingTable
 
 LEASE_MS = 10_000
 RENEW_AFTER_S = LEASE_MS / 1000 / 3
@@ -31,32 +37,57 @@ class LeaseWatch:
         return time.monotonic() >= self._seen_at + LEASE_MS / 1000
 
 
+# By store: the leases that were asked for since their renewal.
+_used: weakref.WeakKeyDictionary[Store, weakref.WeakSet[Lease]] = weakref.WeakKeyDictionary()
+
+
 class Lease:
     """One node's view of a lease; ``holder`` identifies the node."""
 
     def __init__(self, store: Store, key: str, holder: str) -> None:
         self._store = store
-        self._key = key
-        self._holder = holder
+        self.key = key
+        self.holder = holder
         self._watch = LeaseWatch()
-        self._renewed_at = -math.inf  # time.monotonic()
+        self._used = _used.setdefault(store, weakref.WeakSet())
+        self.renewed_at = -math.inf  # time.monotonic()
+        self.is_renewing = False
 
     @property
     def is_held(self) -> bool:
-        return time.monotonic() < self._renewed_at + LEASE_MS / 1000
+        return time.monotonic() < self.renewed_at + LEASE_MS / 1000
 
     async def acquire_or_renew(self) -> bool:
         """Take the lease, or renew it when due; return False while another node holds it."""
         now = time.monotonic()
-        if now >= self._renewed_at + RENEW_AFTER_S:
-            acquired = await self._store.write(acquire, self._key, self._holder, self._watch)
-            self._renewed_at = now if acquired else -math.inf
+        is_due = now >= self.renewed_at + RENEW_AFTER_S
+        if is_due and not (self.is_held and (self.is_renewing or await self._renew_all(now))):
+            acquired = await self._store.write(acquire, self.key, self.holder, self._watch)
+            self.renewed_at = now if acquired else -math.inf
+        if self.is_held:
+            self._used.add(self)
         return self.is_held
+
+    async def _renew_all(self, now: float) -> bool:
+        """Renew this lease, and those of the same holder that were used since their renewal."""
+        group = {one for one in (self, *self._used) if one.holder == self.holder and one.is_held}
+        self._used -= group
+        for lease in group:
+            lease.is_renewing = True
+        try:
+            has_all = await self._store.write(renew, [one.key for one in group], self.holder)
+        finally:
+            for lease in group:
+                lease.is_renewing = False
+        for lease in group:
+            if has_all and lease.is_held:  # it may have been released meanwhile
+                lease.renewed_at = now
+        return has_all and self.is_held
 
     async def release(self) -> None:
         if self.is_held:
-            self._renewed_at = -math.inf
-            await self._store.write(release, self._key, self._holder)
+            self.renewed_at = -math.inf
+            await self._store.write(release, self.key, self.holder)
 
 
 def acquire(
@@ -75,6 +106,19 @@ def acquire(
         return False
     with transactions.write() as now_ms:
         return key_values.swap(transactions.database, key, lease, f"{holder} {now_ms + LEASE_MS}")
+
+
+def renew(transactions: Transactions, keys: list[str], holder: str) -> bool:
+    """Renew a holder's leases in one statement; return False if it has lost any."""
+    with transactions.write() as now_ms:
+        arguments = (keys, f"{holder} ", len(holder) + 1, f"{holder} {now_ms + LEASE_MS}")
+        return bool(_update_held.execute(transactions.database, arguments).rowcount == len(keys))
+
+
+@PreparedQuery
+def _update_held(keys: list[str], prefix: str, length: int, value: str) -> Any:
+    is_held = fn.SUBSTR(SettingTable.value, 1, length) == prefix
+    return SettingTable.update(value=value).where(SettingTable.key.in_(keys), is_held)
 
 
 def release(transactions: Transactions, key: str, holder: str) -> None:

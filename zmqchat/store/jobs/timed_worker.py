@@ -5,6 +5,7 @@ per second whether a job is due, and only then competes for the lease, so an idl
 nothing. If the holder dies, another node takes over when the lease has expired.
 """
 
+import asyncio
 import logging
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -13,6 +14,7 @@ from typing import NamedTuple
 from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.store.database import Store
 from zmqchat.store.db.clock import Pause
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.jobs import leases
 from zmqchat.tasks import PeriodicTask
 
@@ -30,13 +32,15 @@ class TimedJob(NamedTuple):
 
     A step must be short, store its progress in the database, and be safe to repeat: a node that was
     frozen finishes its step after it has lost the lease. While ``is_costly`` returns True, only the
-    holder of the lease calls ``is_due``.
+    holder of the lease calls ``is_due``. The worker skips the job unless ``may_be_due`` is True, a
+    function for `Store.poll`.
     """
 
     name: str
     is_due: Callable[[], Awaitable[bool]]
     step: Callable[[], Awaitable[object]]
     is_costly: Callable[[], bool] = lambda: False
+    may_be_due: Callable[[Database], object] | None = None
 
 
 def throttled(
@@ -64,6 +68,7 @@ class TimedWorker:
             "run timed jobs", self.poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
         self._lease = leases.Lease(store, LEASE_KEY, holder)
+        self._store = store
         self._health = store.health
         self._jobs = jobs
         self._pause_s = POLL_INTERVAL_S
@@ -76,7 +81,11 @@ class TimedWorker:
         """
         self._pause_s, started = POLL_INTERVAL_S, time.monotonic()
         ready = [job for job in self._jobs if started >= self._retry_at.get(job.name, 0)]
-        ran = [await self._run(job) for job in ready]
+        checks = {job: self._store.poll(job.may_be_due) for job in ready if job.may_be_due}
+        # An error counts as True, so that `_run` reports it.
+        results = await asyncio.gather(*checks.values(), return_exceptions=True)
+        may_be_due = dict(zip(checks, results, strict=True))
+        ran = [await self._run(job, may_be_due=bool(may_be_due.get(job, True))) for job in ready]
         if any(ran):
             self._pause_s = min(POLL_INTERVAL_S, time.monotonic() - started)
 
@@ -85,11 +94,11 @@ class TimedWorker:
         while await job.is_due() and await self._lease.acquire_or_renew():
             await job.step()
 
-    async def _run(self, job: TimedJob) -> bool:
+    async def _run(self, job: TimedJob, *, may_be_due: bool) -> bool:
         try:
-            if job.is_costly() and not await self._lease.acquire_or_renew():
+            if may_be_due and job.is_costly() and not await self._lease.acquire_or_renew():
                 return False
-            is_due = await job.is_due()
+            is_due = may_be_due and await job.is_due()
             if is_due:
                 if not await self._lease.acquire_or_renew():
                     return False

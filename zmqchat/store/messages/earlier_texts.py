@@ -1,14 +1,15 @@
 """The edit history: the earlier texts of messages, and the list of edited messages."""
 
 from collections.abc import Collection
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.client_events import EarlierText, Message, iso_time
+from zmqchat.protocol.client_events import MAX_NUMBER, EarlierText, Message, iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.messages.conversations import message_rows
@@ -70,13 +71,18 @@ def edited_since(database: Database, since_ms: int, limit: int | None = None) ->
     Readers send only the current text, so ``limit`` counts messages and not their versions.
     Polls must use `EDIT_LOOK_BACK_MS`.
     """
+    rows = _select_edited(database, since_ms, MAX_NUMBER if limit is None else limit)
+    return [EditRef(*row) for row in rows]
+
+
+@PreparedQuery
+def _select_edited(since_ms: int, limit: int) -> Any:
     edit, later = MessageEditTable, MessageEditTable.alias()
     is_later = (later.message == edit.message) & (later.version > edit.version)
     is_last = ~fn.EXISTS(later.select(later.id).where(is_later))
     query = edit.select(ConversationTable.customer, edit.message, edit.version + 1, edit.at)
     query = query.join(ConversationTable).where(edit.at >= since_ms, is_last)
-    query = query.order_by(edit.at.desc())
-    return [EditRef(*row) for row in fetch_rows(database, query.limit(limit))]
+    return query.order_by(edit.at.desc()).limit(limit)
 
 
 def list_edited_ids(database: Database, conversation: str, seq: int, limit: int) -> list[int]:

@@ -33,6 +33,17 @@ _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 
 
+def is_any_due(database: Database, within_ms: int, clock: Clock, now_sql: str | None) -> bool:
+    start_ms = 0 if now_sql else clock(database.cursor())
+    return bool(_prepare_any_due(now_sql)(database, start_ms + within_ms))
+
+
+@functools.cache
+def _prepare_any_due(now_sql: str | None) -> PreparedQuery[int]:
+    query = ScheduledMessageTable.select(_due_at).limit(1)
+    return PreparedQuery(lambda ms: query.where(_due_at <= SQL(now_sql or "0") + ms))
+
+
 def seconds_until_due(database: Database, node: int, clock: Clock, now_sql: str | None) -> float:
     """Return the seconds until a node must deliver its next message, or infinity.
 

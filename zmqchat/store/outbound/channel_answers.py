@@ -363,6 +363,12 @@ def _has_not_left() -> Any:
     return is_queued & is_first & EventTable.target.is_null() & ~fn.EXISTS(parts)
 
 
+@PreparedQuery
+def _select_any_queued() -> Any:
+    is_queued = DeliveryStateTable.state == str(DeliveryState.QUEUED)
+    return _select_queued(EventTable.id).where(is_queued).limit(1)
+
+
 def list_stranded(
     database: Database, now_ms: int, channels: Collection[str]
 ) -> dict[tuple[str, FailureReason | None], list[int]]:
@@ -371,6 +377,8 @@ def list_stranded(
     They are grouped by customer, and by the reason for `give_up`.
     """
     table, stranded = EventTable, dict[tuple[str, FailureReason | None], list[int]]()
+    if not _select_any_queued(database):
+        return stranded
     expiry_ms = believed_date.expiry_time_ms(database, now_ms)
     is_expired = table.at < expiry_ms - MAX_AGE_MS
     is_expired &= ~MessageTable.is_agent_notice | (table.at < expiry_ms - MAX_NOTICE_AGE_MS)

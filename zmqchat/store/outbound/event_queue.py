@@ -143,7 +143,14 @@ def _build_due(receiver: str, now_ms: int, omitted: list[int], limit: int) -> An
 
 
 def count(database: Database, receiver: str) -> int:
-    return int(EventTable.select().where(EventTable.receiver == receiver).bind(database).count())
+    return sum(rows for (rows,) in _select_count(database, receiver))
+
+
+@PreparedQuery
+def _select_count(receiver: str) -> Any:
+    """Grouped, so that an empty queue has no row; see `Store.poll`."""
+    query = EventTable.select(fn.COUNT(EventTable.id)).where(EventTable.receiver == receiver)
+    return query.group_by(EventTable.receiver)
 
 
 def read_due(

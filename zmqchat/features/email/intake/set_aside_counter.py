@@ -13,13 +13,17 @@ from zmqchat.features.email.intake import set_aside
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import set_aside_frame
 from zmqchat.store.accounts.missed_mail import IS_JUNK
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable, SetAsideMarkTable
 from zmqchat.web.rest.services import Services
+
+MAX_REST_MS = 60_000  # finds a mark that was lowered
 
 _Tally = tuple[int, int | None]  # the number of mails, and when the newest expires
 _Reader = tuple[Viewer, int]  # an agent's access and mark
@@ -55,7 +59,7 @@ def mark_seen(transactions: Transactions, agent: str, mark: int) -> None:
 
 
 class SetAsideCounter:
-    """Sends SET_ASIDE events. While nothing changes, a poll costs two queries for all agents."""
+    """Sends SET_ASIDE events. While nothing changes, one poll serves all agents."""
 
     def __init__(self, services: Services) -> None:
         self._services = services
@@ -63,6 +67,8 @@ class SetAsideCounter:
         self._sent: dict[Session, _Tally] = {}
         self._tallies: dict[_Reader, _Tally] = {}
         self._version: object = None
+        self._rest = Pause()  # while no mail is new to anyone
+        self._oldest_mark = 0
         self.task = services.chat.polls.add("count set-aside e-mails", self._send_changes)
         self.task.is_needed = lambda: bool(self._list_mailboxes())
 
@@ -73,9 +79,14 @@ class SetAsideCounter:
     async def _send_changes(self) -> None:
         store, hub = self._services.store, self._services.chat.hub
         sessions = [one for one in hub.agents if one.v1 and one.identity.role is not Role.BOT]
+        are_known = self._sent.keys() >= set(sessions)
         self._sent = {one: self._sent.get(one, (0, None)) for one in sessions}
         if not sessions:
             return
+        is_resting = are_known and self._rest.is_active(store.time.now_ms())
+        if is_resting and not await store.poll(_select_any_new, self._oldest_mark):
+            return
+        self._rest.end()
         mailboxes = self._list_mailboxes()
         total, marks = await store.read(_read_version, {one.user for one in sessions})
         readers = {
@@ -94,6 +105,14 @@ class SetAsideCounter:
             if session in readers and self._sent[session] != self._tallies[readers[session]]:
                 self._sent[session] = self._tallies[readers[session]]
                 session.push(set_aside_frame(self._sent[session][0]))
+        if not total[0]:
+            self._oldest_mark = min(marks.values())
+            self._rest.start(store.time.now_ms(), MAX_REST_MS)
+
+
+@PreparedQuery
+def _select_any_new(mark: int) -> Any:
+    return IncomingMailTable.select(IncomingMailTable.id).where(set_aside.is_new(mark)).limit(1)
 
 
 def _read_version(database: Database, agents: Collection[str]) -> tuple[_Tally, dict[str, int]]:

@@ -146,7 +146,13 @@ def list_colleagues(
 
 def find_stranded(database: Database, teams: TeamDirectory) -> set[ColleagueDraft]:
     """Return the drafts that their authors cannot send."""
-    return {draft for draft, may_send in _read_answers(database, teams) if not may_send}
+    found = _to_drafts(teams, _select_all_answers(database, MAX_LISTED_AUTHORS))
+    return {draft for draft, may_send in found if not may_send}
+
+
+@PreparedQuery
+def _select_all_answers(limit: int) -> Any:
+    return _select_answers().limit(limit)
 
 
 def _read_answers(

@@ -75,7 +75,7 @@ class Letters:
 
     async def check_authors(self) -> None:
         """Announce the drafts whose authors have lost or regained access, whatever the cause."""
-        stranded = await self._store.read(rows.find_stranded, self._teams)
+        stranded = await self._store.poll(rows.find_stranded, self._teams)
         for conversation in {draft.conversation for draft in stranded ^ self._stranded}:
             await self.announce(conversation)
         self._stranded = stranded
