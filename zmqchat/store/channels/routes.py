@@ -128,8 +128,13 @@ def move_former(database: Database, now_ms: int, customer: str, seqs: Collection
 
 
 def unpin(database: Database, customer: str, key: str) -> None:
+    _delete_pinned.execute(database, (customer, key))
+
+
+@PreparedQuery
+def _delete_pinned(customer: str, key: str) -> Any:
     table = ReplyRouteTable
-    table.delete().where(table.customer == customer, table.answer == key).execute(database)
+    return table.delete().where(table.customer == customer, table.answer == key)
 
 
 def find_pinned(database: Database, customer: str, keys: list[str]) -> dict[str, ReplyRoute]:

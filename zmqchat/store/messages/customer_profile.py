@@ -24,7 +24,7 @@ from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.masked_details import mask_details
-from zmqchat.store.models import CustomerDetailsTable, fetch_rows
+from zmqchat.store.models import CustomerDetailsTable
 
 MAX_DISOWNED = 20  # per customer
 
@@ -55,11 +55,16 @@ def decode(details_json: str | None, edits: str | None) -> tuple[Details, Edits]
 
 
 def find_all(database: Database, customers: Collection[str]) -> dict[str, Details]:
-    table, found = CustomerDetailsTable, dict.fromkeys(customers, Details())
+    found = dict.fromkeys(customers, Details())
     for batch in batched(customers):
-        query = table.select(table.customer, table.details_json).where(table.customer.in_(batch))
-        found |= {name: _decode(encoded) for name, encoded in fetch_rows(database, query)}
+        found |= {name: _decode(encoded) for name, encoded in _select_all(database, list(batch))}
     return found
+
+
+@PreparedQuery
+def _select_all(customers: list[str]) -> Any:
+    table = CustomerDetailsTable
+    return table.select(table.customer, table.details_json).where(table.customer.in_(customers))
 
 
 def update(

@@ -323,8 +323,13 @@ def _select_for_update(author: str, client_id: str) -> Any:
 
 
 def is_claimed(database: Database, author: str, client_id: str) -> bool:
-    query = ScheduledMessageTable.select().where(_by_client_id(author, client_id))
-    return bool(query.where(ScheduledMessageTable.node.is_null()).exists(database))
+    return bool(_select_claimed(database, author, client_id))
+
+
+@PreparedQuery
+def _select_claimed(author: str, client_id: str) -> Any:
+    table = ScheduledMessageTable
+    return table.select(table.id).where(_by_client_id(author, client_id), table.node.is_null())
 
 
 def unclaim(database: Database, letter: DueMessage) -> None:

@@ -1,6 +1,7 @@
 """Updates a case when an agent's scheduled answer is delivered, is held, or fails."""
 
 from collections.abc import Collection
+from typing import Any
 
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
@@ -12,6 +13,7 @@ from zmqchat.store.cases.case_events import (
 )
 from zmqchat.store.cases.case_state import Answer, Author
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import scheduled, scheduled_claims
 from zmqchat.store.messages.scheduled import DueMessage
@@ -32,16 +34,24 @@ def confirm(transactions: Transactions, due: DueMessage, seq: int) -> cases.Case
         return confirm_in_transaction(transactions, now_ms, due, seq)
 
 
+@PreparedQuery
+def _select_answer_time(conversation_id: int, customer: str, seq: int) -> Any:
+    message = MessageTable
+    return message.select(message.create_time).where(
+        message.conversation == conversation_id,
+        message.seq == seq,
+        case_history.is_answer(customer),
+    )
+
+
 def confirm_in_transaction(
     transactions: Transactions, now_ms: int, due: DueMessage, seq: int
 ) -> cases.CaseUpdate | None:
     database, draft, message = transactions.database, due.draft, MessageTable
     row = cases.lock(database, draft.conversation)
-    sent = message.select(message.create_time).where(
-        message.conversation == row.id, message.seq == seq, case_history.is_answer(row.customer)
-    )
-    if (sent_at := sent.scalar(database)) is None:
+    if not (sent := _select_answer_time(database, row.id, row.customer, seq)):
         return None
+    ((sent_at,),) = sent
     after_seq = seq
     if draft.after_seq is not None:  # an edit may have lowered it since the delivery began
         table = ScheduledMessageTable

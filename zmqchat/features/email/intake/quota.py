@@ -4,16 +4,17 @@ Mail that is set aside has a separate quota, so that unseen forgeries cannot use
 """
 
 import hashlib
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
-from peewee import fn
+from peewee import Case, fn
 
 from zmqchat.features.email.intake.packing import LINE_BYTES, LINE_CHARS
 from zmqchat.features.email.intake.placement import Aside, Placement
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.store.channels.incoming import describe_missing_file
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages.files import MIN_BYTES, QUOTA_PERIOD_MS
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.web.uploads.received_file import QUOTA_USED
@@ -53,13 +54,17 @@ def _hash(text: str) -> int:
 
 def read_remaining(database: Database, charge: QuotaCharge, limit: int, now_ms: int) -> int:
     """Return the bytes that are left of a quota; negative if it is exceeded."""
+    since_ms = now_ms - QUOTA_PERIOD_MS
+    ((own, shared),) = _select_used(database, charge.sender_hash, charge.writer_hash, since_ms)
+    return min(limit - int(own or 0), SHARED_QUOTAS * limit - int(shared or 0))
+
+
+@PreparedQuery
+def _select_used(sender_hash: int, writer_hash: int, since_ms: int) -> Any:
     table = IncomingMailTable
-    shared = table.select(fn.SUM(table.quota_bytes)).where(
-        table.sender_hash == charge.sender_hash, table.at > now_ms - QUOTA_PERIOD_MS
-    )
-    own = shared.where(table.writer_hash == charge.writer_hash)
-    limits = ((own, limit), (shared, SHARED_QUOTAS * limit))
-    return min(allowed - int(query.scalar(database) or 0) for query, allowed in limits)
+    own = Case(None, [(table.writer_hash == writer_hash, table.quota_bytes)])
+    query = table.select(fn.SUM(own), fn.SUM(table.quota_bytes))
+    return query.where(table.sender_hash == sender_hash, table.at > since_ms)
 
 
 def without_files(mail: Mail) -> Mail:
