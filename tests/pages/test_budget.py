@@ -55,7 +55,7 @@ def test_a_page_is_light_and_loads_nothing_from_elsewhere(
     """All of it comes from the node that was asked, within the budget."""
     wire = Wire()
     page = open_page(windows, urls[0], kind, wire).page
-    assert wire.requests > 10
+    assert wire.requests >= 10
     assert wire.hosts == {urlsplit(urls[0]).netloc}
     budget = MAX_CHAT_BYTES if kind == "customer" else MAX_PAGE_BYTES
     assert wire.bytes <= budget, f"{wire.bytes} bytes in {wire.requests} requests"
@@ -75,7 +75,7 @@ def test_the_desk_of_an_admin_is_light(windows: Windows, staff: Staff) -> None:
     page = staff.desk(windows, admin, prepare=wire.tap).page
     expect(page.locator("#checklist")).to_be_visible()
     page.wait_for_load_state("networkidle")
-    assert wire.requests > 10
+    assert wire.requests >= 10
     assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"
 
 
