@@ -180,3 +180,19 @@ async def test_indexer_does_not_deadlock_with_the_writer_on_a_server(reused_mysq
             store._statements.lock_heads(cursor, ["b"])
         await indexing
         assert indexed(db) == ["a1", "b1"]
+
+
+async def test_a_resting_indexer_notices_a_new_message_and_a_late_commit(db, monkeypatch):
+    async with after_sweep(db) as store:
+        search = search_of(store)
+        assert not await store.poll(search.indexer.has_work)
+        await say(store, "a1")
+        assert await store.poll(search.indexer.has_work)
+        for _ in range(2):  # the first run waits for further messages
+            await search.index_task.run_once()
+        assert indexed(db) == ["a1"]
+        monkeypatch.setattr(indexer, "COLLECT_S", 0)
+        assert search.indexer.is_resting
+        assert not await store.poll(search.indexer.has_work)
+        db.run("DELETE FROM search_mark")  # as if a message with a lower id had been committed
+        assert await store.poll(search.indexer.has_work)
