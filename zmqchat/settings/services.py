@@ -1,7 +1,8 @@
 """Lists the outside services that the settings and the agents' devices make a cluster use.
 
 A feature adds its own with ``list_services`` in its ``settings.py``, and records their results with
-``store.health``. Status, doctor, metrics and the bell then include them.
+``store.health``. Status, doctor, metrics and the bell then include them. A new kind also
+needs an entry in `problem_entries`.
 """
 
 import collections
@@ -57,7 +58,6 @@ class Service(NamedTuple):
     note: str = ""  # a finding that ordinary life can cause, and that is therefore no problem
     notifies_admins: bool = False  # the admins' bell shows the note
     is_polled: bool = False  # a node reads it continuously, and records a result every minute
-    advice: str = ""  # what ``zmqchat doctor`` suggests if it fails
     # Connects without sending anything, and returns the cause of a failure, or None.
     probe: Callable[[], Awaitable[str | None]] | None = None
     probes_url: bool = False  # the core probes its card's ``url``, as ``internal`` allows

@@ -12,11 +12,11 @@ from tests.cli.runner import NODES
 from tests.support.ports import free_ports
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import load_config
-from zmqchat.cli.diagnosis import advice, doctor
 from zmqchat.cli.diagnosis.checks import Verdict, check_secrets
 from zmqchat.config.image import IMAGE_VARIABLE
 from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
+from zmqchat.web.monitoring import advice, problem_entries
 
 HOST_ONLY = re.compile(r"systemctl|systemd|chmod|kill -9|--name|zmqchat (up|server)\b")
 
@@ -24,7 +24,9 @@ HOST_ONLY = re.compile(r"systemctl|systemd|chmod|kill -9|--name|zmqchat (up|serv
 def test_a_container_is_given_no_command_of_a_host(monkeypatch):
     monkeypatch.setenv(IMAGE_VARIABLE, "1")
     remedies = [one for one in vars(advice).values() if isinstance(one, advice.Advice)]
-    remedies += [*doctor._ADVICE.values(), *doctor._ADVICE_BY_REASON.values()]
+    entries = [*problem_entries.CLUSTER.values(), *problem_entries.SERVICES.values()]
+    remedies += [one.advice for one in (*entries, problem_entries.NO_NODE)]
+    remedies += problem_entries.ADVICE_BY_REASON.values()
     assert [one for one in remedies if HOST_ONLY.search(one.format("n1"))] == []
 
 

@@ -7,12 +7,6 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers import text_of
 from tests.support.mail_servers.shop import MailShop, shop_settings
 from tests.system.operating import operate
-from zmqchat.cli.diagnosis import doctor
-from zmqchat.web.monitoring.cluster_status import MESSAGES
-
-
-def test_doctor_has_advice_for_every_problem():
-    assert set(doctor._ADVICE) == set(MESSAGES)
 
 
 async def await_health(shop, *states):

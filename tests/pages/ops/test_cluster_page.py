@@ -39,6 +39,9 @@ def test_admin_monitors_the_cluster(windows, start_cluster):
     expect(page.get_by_text("n3 is not responding: cannot be reached")).to_be_visible()
     nodes = page.get_by_role("region", name="Nodes")
     expect(nodes.get_by_role("row", name="n3").get_by_role("cell").first).to_have_text("silent")
+    expect(page.locator("#troubles")).to_contain_text("What to do: start it: systemctl start")
+    silent_since = nodes.get_by_role("row", name="n3").get_by_role("cell").nth(2)
+    expect(silent_since).to_have_text(re.compile(r"\d:\d\d"))
     is_accessible(page)
     page.set_viewport_size(PHONE)
     is_accessible(page)
@@ -47,7 +50,36 @@ def test_admin_monitors_the_cluster(windows, start_cluster):
     staff.cluster.stop("n3")
     expect(page.get_by_text("n3 is not running", exact=True)).to_be_visible()
     staff.cluster.kill("n1")  # which served the page
+    expect(page.get_by_text("n1 is not responding: cannot be reached")).to_be_visible()
     expect(page.get_by_role("link", name="n2")).to_be_visible()
+    expect(page.get_by_role("button", name="Stop: n2")).to_be_visible()
+    expect(page.locator("#sessions")).not_to_contain_text("n1")
+    expect(page.locator("#stale")).to_be_empty()
+    staff.cluster.kill("n2")
+    expect(page.locator("#outage")).to_contain_text(re.compile("No node responds.*zmqchat status"))
+    expect(page.get_by_text("The figures below are old. Last update:")).to_be_visible()
+    expect(page.locator("#ops").get_by_role("button")).to_have_count(0)
+    expect(nodes.get_by_role("row", name="n2").get_by_role("cell").first).to_have_text("?")
+    is_accessible(page)
+
+
+def test_an_older_node_and_a_lost_database(windows, staff):
+    """An older node sends no advice. One without a database cannot check the admin's sign-in."""
+    windows.expect_outage()
+    page = staff.page(windows, staff.hire("Cleo", role=Role.ADMIN), "/ops")
+    expect(page.get_by_text("No problems.")).to_be_visible()
+    page.route("**/api/cluster", lambda route: route.fulfill(status=503, json={"code": 0}))
+    expect(page.locator("#outage")).to_contain_text(re.compile("lost its database.*zmqchat doctor"))
+    expect(page.get_by_text("No problems.")).to_be_hidden()
+    problem = {"kind": "silent", "subject": "n9", "detail": "refused", "text": "n9 is silent"}
+    node = {"name": "n9", "url": staff.urls[0], "since": "2026-01-01T00:00:00Z", "status": None}
+    old = {"code": 1, "data": {"troubles": [problem], "nodes": [node]}}
+    page.route("**/api/cluster", lambda route: route.fulfill(json=old))
+    expect(page.locator("#troubles")).to_have_text(
+        "n9 is not responding: refused", use_inner_text=True
+    )
+    expect(page.locator("#nodes td").nth(2)).to_have_text("\N{EN DASH}")
+    expect(page.locator("#outage")).to_be_empty()
 
 
 def test_cluster_page_is_for_admins(windows, staff):

@@ -98,7 +98,7 @@ async def test_idle_services_that_are_down_are_named(tmp_path, refusing):
         assert {name: one.verdict for name, one in findings.items()} == dict.fromkeys(
             names, Verdict.ERROR
         )
-        assert "alerts are retried for 15 minutes" in findings["group chat sales"].advice
+        assert "alerts are retried for 15 minutes" in findings["group chat sales"].impact
         assert await reported(admin) == {}, "doctor records nothing"
 
         await admin.node.services.monitor.health.check()

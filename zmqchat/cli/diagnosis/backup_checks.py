@@ -7,20 +7,18 @@ from pathlib import Path
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.diagnosis import advice as remedies
 from zmqchat.cli.diagnosis.checks import Finding, Verdict, ok_finding, warning_finding
 from zmqchat.cli.server.backups import LOCAL_STAMP, OFFSITE_STAMP, TARGET_FILE
-from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout, read_file
+from zmqchat.cli.server.layout import ServerLayout, read_file
 from zmqchat.cli.server.restic import shared_bucket
 from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.config import Config
 from zmqchat.config.environment import OFFSITE_VARIABLE
 from zmqchat.errors import ZmqchatError
+from zmqchat.web.monitoring import advice as remedies
+from zmqchat.web.monitoring import problem_entries
 
-_ADVICE = (
-    "make one now: zmqchat server backup; check the nightly ones:"
-    f" systemctl status {BACKUP_TIMER} zmqchat-backup"
-)
+_ADVICE = problem_entries.SERVICES["backup"]
 
 
 def check_backups(folder: Path) -> Iterator[Finding]:

@@ -68,8 +68,9 @@ def status(cfg: config.Config, watch: bool, json: bool) -> int:
 def fetch_status(cfg: config.Config) -> ClusterStatus:
     """Query the status of all nodes."""
     from zmqchat.web.monitoring.causes import with_causes
+    from zmqchat.web.monitoring.cluster_status import with_entries
 
-    return with_causes(_collect_status(cfg))
+    return with_entries(cfg, with_causes(_collect_status(cfg)))
 
 
 def _collect_status(cfg: config.Config) -> ClusterStatus:
@@ -119,12 +120,15 @@ def _read_restore_hold(cfg: config.Config) -> tuple[bool, int | None]:
 
 def _print_status(cluster: ClusterStatus) -> None:
     from zmqchat.web.monitoring.cluster_status import ProblemKind
+    from zmqchat.web.monitoring.problem_entries import with_link
 
     for problem in cluster.problems:
         if not problem.cause:
             echo(f"! {problem.text}", colour="red")
             if effects := [one.text for one in cluster.problems if one.cause == problem.text]:
                 echo(f"  {summarize_effects(effects)}")
+            echo(f"  for customers: {problem.impact}")
+            echo(f"  -> {with_link(problem.advice, problem.link)}")
     if not cluster.problems:
         echo(f"{cluster.cluster}: no problems", colour="green")
     for note in _list_notes(cluster):

@@ -13,37 +13,13 @@ from zmqchat.cli.diagnosis.checks import (
     warning_finding,
 )
 from zmqchat.errors import ConfigError, StartError
+from zmqchat.web.monitoring import problem_entries
 
 if TYPE_CHECKING:
     from zmqchat.settings.merging import MergedSettings
     from zmqchat.web.monitoring.health_report import Assessed, HealthReport, ServiceHealth
 
 SUBJECT = "service"
-_ALERT_RETRIES = "alerts are retried for 15 minutes"
-# By `ServiceKind`.
-_ADVICE = {
-    "file_store": "run zmqchat files check",
-    "moved_files": 'see "Recover a lost bucket" in docs/operators/backup.md',
-    "mail": "check the mail server, then send a test at /settings/mail; e-mails to customers are"
-    f" retried for a day, {_ALERT_RETRIES}",
-    "webhook": "check the receiving program, then send a test at /settings/webhooks; events are"
-    " retried for a day",
-    "push": "check that the nodes can reach this host, then send a test to a device at /profile;"
-    f" {_ALERT_RETRIES}",
-    "group_chat": f"check its address, then send a test at /settings/alerts; {_ALERT_RETRIES}",
-    "sso": "check the identity provider, then test it at /settings/sign-in, and sign in with it;"
-    " zmqchat user link NAME signs a user in without it",
-    "certificate": "remove the cause, then run zmqchat certificate renew",
-    "backup": "make one now, which shows any error: zmqchat server backup; check the nightly ones:"
-    " systemctl status zmqchat-backup.timer zmqchat-backup",
-    "database_members": "start the missing database server, since another failure can stop the"
-    ' chat; if it is gone for good, see "Database members" in docs/operators/monitoring.md',
-    "node_disk": "enlarge the disk of that node's machine, or free up space on it",
-    "heartbeat": "check ZMQCHAT_HEARTBEAT_URL, and restart the nodes after changing it",
-    "job": "the log of a node has the traceback; the job is retried within 10 minutes",
-    "model": "run zmqchat model download on that node's machine, which also replaces a damaged"
-    " file; until then, the node suggests answers by words",
-}
 
 
 def _read(cfg: config.Config) -> tuple[MergedSettings, HealthReport] | None:
@@ -102,7 +78,7 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
 
     service, health, *_ = assessed
     is_probed = service.can_be_probed and not service.needs_node
-    advice = service.advice or _ADVICE.get(health.kind, "check its settings")
+    advice = problem_entries.for_service(health)
     started = time.monotonic()
     failure = await probe(merged, service) if is_probed else None
     cause = None if failure is None else clean_cause(str(failure))

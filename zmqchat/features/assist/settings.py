@@ -65,7 +65,6 @@ def list_services(merged: MergedSettings) -> Iterator[Service]:
             settings=(card.config.url, card.config.model),
             card=card,
             problem=violation.message if violation else "",
-            advice="test the model's address, name and key at /settings/integrations",
             probes_url=True,
             may_be_slow=True,
         )

@@ -24,10 +24,6 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind
 
 _SERVER_KEYS = ("imap_server", "smtp_server")
-_ADVICE = (
-    "check the mailbox, then test it at /settings/channels; incoming mail waits on its server,"
-    " and answers are retried for a day"
-)
 
 
 def _check(card: Card, cards: Cards) -> Iterator[Violation]:
@@ -106,7 +102,6 @@ def _mailbox_services(merged: MergedSettings, account: MailAccount) -> list[Serv
         card=merged.cards[CardId("mailbox", mailbox.id)],
         problem=account.problem,
         is_polled=account.is_active and mailbox.imap_server is not None,
-        advice=_ADVICE,
     )
     other_queues = mail_queues(merged) if account is merged.default_mail_account else ()
     has_server = mailbox.smtp_server or merged.config.mail.server

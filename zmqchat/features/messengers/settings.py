@@ -18,11 +18,6 @@ from zmqchat.settings.sections import (
 from zmqchat.settings.services import Queue, Service
 from zmqchat.store.db.health import ServiceId, ServiceKind
 
-_ADVICE = (
-    "check the account, then test it at /settings/channels, which also shows how long the"
-    " messenger keeps incoming messages"
-)
-
 
 def _check_change(card: Card, changes: Values, _: Config) -> Iterator[Violation]:
     if card.config.kind and "kind" in changes:
@@ -82,7 +77,6 @@ def _messenger_services(merged: MergedSettings, card: Card) -> list[Service]:
         is_paused=not account.enabled,
         card=card,
         problem=violation.message if violation else "",
-        advice=_ADVICE,
     )
     sending = receiving._replace(
         id=ServiceId(ServiceKind.MESSENGER_OUT, account.id),

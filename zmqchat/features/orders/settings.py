@@ -68,6 +68,5 @@ def list_services(merged: MergedSettings) -> Iterator[Service]:
             settings=(card.config.url,),
             card=card,
             problem=find_problem(merged),
-            advice="check the shop's endpoint, then test it on the Orders card in the settings",
             probes_url=True,
         )

@@ -1,5 +1,5 @@
 /**
- * Admin API for the cluster. The node that served the page queries the other nodes.
+ * Admin API for the cluster. Any node that responds queries the other nodes.
  *
  * @typedef {import("../client/credentials.js").Credentials} Credentials
  * @typedef {import("../client/rest.js").RestRequest} RestRequest
@@ -22,6 +22,7 @@
  * @property {string} name
  * @property {string} url
  * @property {string} since ISO 8601
+ * @property {string | null} [silentSince] ISO 8601
  * @property {NodeStatus | null} status null if the node did not report
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
@@ -37,6 +38,9 @@
  * @property {string} detail
  * @property {string} text a complete description, in English
  * @property {string | null} [cause] the text of another problem that explains this one
+ * @property {string} [impact] what it means for customers, in English
+ * @property {string} [advice] what to do, in English
+ * @property {string} [link] the path of a page that can cure it
  *
  * @typedef {object} ClusterStatus
  * @property {ClusterProblem[]} troubles (API field name) the problems, most severe first
@@ -54,19 +58,32 @@
  * @property {number | null} longestMs
  */
 
-import { ownNodeWith, sendFormRequest } from "./own-node.js";
+import { ChatApi } from "../client/chat-api.js";
+import { NodeList } from "../client/nodes.js";
+import { sendRequest } from "../client/rest.js";
+import { Changes } from "./changes.js";
+import { refreshAll } from "./resource.js";
 
 export class ClusterApi {
+  origin = location.origin; // of the node that has reported the latest status
   #api;
+  #changes = new Changes((request) => this.#api.requestOnce(request), refreshAll);
 
-  /** @param {Credentials} credentials */
-  constructor(credentials) {
-    this.#api = ownNodeWith(credentials);
+  /**
+   * @param {Credentials} credentials
+   * @param {string[]} urls of the nodes
+   */
+  constructor(credentials, urls) {
+    this.#api = new ChatApi(new NodeList([location.origin, ...urls]), credentials);
   }
 
   /** @returns {Promise<ClusterStatus>} */
   status() {
-    return this.#request({ path: "/api/cluster" });
+    return this.#api.withCredentials(async (node, auth) => {
+      const { data } = await sendRequest(node, { path: "/api/cluster" }, auth);
+      this.origin = node;
+      return data;
+    });
   }
 
   /** @returns {Promise<OpenSession[]>} */
@@ -103,6 +120,8 @@ export class ClusterApi {
 
   /** @param {RestRequest} request */
   async #request(request) {
-    return (await sendFormRequest(this.#api, request)).data;
+    const { path, body } = /** @type {any} */ (request);
+    const response = body ? this.#changes.send(path, { repeat: "never", body }) : this.#api.request(request);
+    return (await response).data;
   }
 }

@@ -5,17 +5,19 @@
  * @typedef {import("../net/cluster.js").ClusterStatus} ClusterStatus
  * @typedef {import("../net/cluster.js").NodeReport} NodeReport
  * @typedef {import("../net/cluster.js").OpenSession} OpenSession
- * @typedef {import("../net/cluster.js").ClusterProblem} ClusterProblem
- * @typedef {import("../net/cluster.js").ProblemKind} ProblemKind
  * @typedef {import("../ui/i18n.js").Key} Key
  */
 
 import { requireSignIn, staySignedIn } from "../shell/agent.js";
-import { relativeTime } from "../shell/relative-time.js";
+import { formatFullTime, relativeTime } from "../shell/relative-time.js";
+import { renewalWatchers } from "../shell/standby.js";
+import { serverDate } from "../client/clock.js";
+import { RateLimited, Unreachable } from "../client/rest.js";
+import { showOutage, showProblems } from "./problems.js";
 import { ClusterApi } from "../net/cluster.js";
 import { Credentials } from "../client/credentials.js";
 import { describeError } from "../net/failures.js";
-import { byId, make, setText } from "../ui/dom.js";
+import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { formatAsMs, recordSamples, showCharts } from "./cluster-charts.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { confirmDialog } from "../ui/dialog.js";
@@ -23,35 +25,13 @@ import { makeMatcher } from "../ui/search-text.js";
 import { activateAppHeader } from "../shell/app-header.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput } from "../ui/readiness.js";
-import { whenLoaded } from "../shell/forms/loading.js";
 
 const POLL_MS = 1000;
+const STALE_MS = 6000; // without a response; a hung peer delays each one by 1.5 s
 const FULL_POLL_EVERY = 5; // sessions and queue statistics are loaded on every fifth poll
 const MAX_SESSIONS = 100; // maximum rows in the session table
 const MIB = 2 ** 20;
 
-/** @type {Readonly<Record<ProblemKind, Key>>} */
-const PROBLEM_KEYS = Object.freeze({
-  database: "ops.database",
-  silent: "ops.silent", // a node does not respond
-  refused: "ops.refused",
-  forwarder: "ops.forwarder",
-  unheard: "ops.unheard", // heartbeats from a peer are missing
-  twice: "ops.twice", // two instances ran under one node name
-  stranger: "ops.stranger", // frames arrive from a node with another database
-  certificate: "ops.certificate",
-  clock: "ops.clock",
-  receiver: "ops.service",
-  other_secret: "ops.other_secret",
-  secret: "ops.secret",
-  setting: "ops.setting",
-  busy: "ops.busy",
-  commits: "ops.slow_commits",
-  deliveries: "ops.slow_messages",
-  version: "ops.other_version",
-  config: "ops.other_config",
-  restore: "restore.held",
-});
 /** @type {Readonly<Record<string, Key>>} */
 const STATE_KEYS = Object.freeze({
   joining: "ops.joining",
@@ -70,11 +50,6 @@ const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
 const otherNodesNotice = byId("elsewhere", HTMLElement);
 const filter = byId("find", HTMLInputElement);
-const problemList = new KeyedList(byId("troubles", HTMLElement), {
-  getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
-  make: () => make("li", "", make("span"), make("small")),
-  update: updateProblem,
-});
 const nodeTable = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
   make: ({ name }) => makeRow(name, 9, () => drain(name)),
@@ -92,22 +67,33 @@ let openSessions = [];
 /** @type {import("../net/cluster.js").QueueStats | null} null until it and the sessions are loaded */
 let queueStats = null;
 
+/** @type {Date | null} */
+let loadedAt = null;
+let isStale = false;
+/** @type {Parameters<typeof showOutage>[0]} */
+let outage = null;
+let staleTimer = setTimeout(explainOutage, STALE_MS); // without a database, the sign-in check waits
+
 const account = await requireSignIn();
 acceptInput();
-activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
-const cluster = new ClusterApi(credentials);
+renewalWatchers.push((token) => credentials.setBearerToken(token));
+activateAppHeader(account);
+const cluster = new ClusterApi(credentials, metaContent("zmqchat-nodes").split(" ").filter(Boolean));
 if (account.role === "admin") await start();
-else renderLocalized(() => setText(errorLabel, t("ops.admins_only")));
+else {
+  clearTimeout(staleTimer);
+  showOutage(null);
+  renderLocalized(() => setText(errorLabel, t("ops.admins_only")));
+}
 
 async function start() {
   staySignedIn(account, credentials);
   renderLocalized(render);
   filter.addEventListener("input", showSessions);
-  status = await whenLoaded(() => cluster.status());
   for (let polls = 0; ; polls += 1) {
-    if (!document.hidden) await refresh(polls % FULL_POLL_EVERY === 0);
+    if (!document.hidden || status === null) await refresh(polls % FULL_POLL_EVERY === 0);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
@@ -122,43 +108,81 @@ function renderLocalized(action) {
 async function refresh(isFullPoll) {
   try {
     status = await cluster.status();
-    recordSamples(status);
-    render();
-    if (isFullPoll || !queueStats) {
-      [openSessions, queueStats] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
-      render();
-    }
-    setText(errorLabel, "");
-    otherNodesNotice.hidden = true;
   } catch (error) {
-    setText(errorLabel, describeError(error));
-    showOtherNodes();
+    const isOutage = error instanceof Unreachable && !(error instanceof RateLimited);
+    setText(errorLabel, isOutage ? "" : describeError(error));
+    clearTimeout(staleTimer);
+    outage = isOutage ? outage : null;
+    markStale();
+    if (isOutage) await explainOutage();
+    return;
   }
+  [loadedAt, isStale, outage] = [serverDate(), false, null];
+  clearTimeout(staleTimer);
+  staleTimer = setTimeout(markStale, STALE_MS);
+  recordSamples(status);
+  render();
+  if (isFullPoll || !queueStats) await refreshSessions();
+  else setText(errorLabel, "");
 }
 
-/** Link to this page on the other nodes, since this node may be down. */
-function showOtherNodes() {
-  const reachable = (status?.nodes ?? []).filter((node) => node.status !== null);
-  const others = reachable.filter(({ url }) => new URL(url).origin !== location.origin);
+async function refreshSessions() {
+  try {
+    [openSessions, queueStats] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
+    setText(errorLabel, "");
+  } catch (error) {
+    [openSessions, queueStats] = [[], null];
+    const isExplained = error instanceof Unreachable && status?.troubles.length;
+    setText(errorLabel, isExplained ? "" : describeError(error));
+  }
+  render();
+}
+
+function markStale() {
+  isStale = true;
+  render();
+}
+
+/** A node that has lost its database cannot check the sign-in, but still responds to /livez. */
+async function explainOutage() {
+  const before = loadedAt;
+  const response = await fetch("/livez", { signal: AbortSignal.timeout(STALE_MS) }).catch(() => null);
+  if (loadedAt !== before) return;
+  outage = response?.ok ? "noDatabase" : "noNode";
+  render();
+}
+
+/**
+ * Link to this page on the other nodes, since the other pages of this node may be down too.
+ * @param {NodeReport[]} reports
+ */
+function showOtherNodes(reports) {
+  const others = reports.filter(({ url, status }) => status && new URL(url).origin !== location.origin);
+  const hasMoved = cluster.origin !== location.origin;
+  otherNodesNotice.hidden = others.length === 0 || !(hasMoved || (isStale && reports.length > 1));
+  const label = t("ops.other_nodes");
+  // Replacing unchanged links would take the focus from them.
+  if (otherNodesNotice.textContent === label + others.map(({ name }) => name).join("")) return;
   const links = others.map(({ name, url }) => {
-    const link = make("a", "", name);
-    link.href = new URL(location.pathname, url).href;
-    return link;
+    return Object.assign(make("a", "", name), { href: new URL(location.pathname, url).href });
   });
-  otherNodesNotice.replaceChildren(t("ops.other_nodes"), ...links);
-  otherNodesNotice.hidden = links.length === 0 || reachable.length === 1;
+  otherNodesNotice.replaceChildren(label, ...links);
 }
 
 function render() {
-  if (status === null) return;
+  showOutage(outage);
+  if (status === null || loadedAt === null) return;
   byId("ops", HTMLElement).hidden = false;
+  byId("ops", HTMLElement).classList.toggle("stale", isStale);
+  setText(byId("stale", HTMLElement), isStale ? t("ops.stale", { time: formatFullTime(loadedAt) }) : "");
   const { nodes: reports, troubles: problems } = status;
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  problemList.show(problems.filter(({ cause }) => !cause));
-  byId("well", HTMLElement).hidden = problems.length > 0; // the "no problems" message
+  showProblems(status, cluster.origin);
+  showOtherNodes(reports);
+  byId("well", HTMLElement).hidden = isStale || problems.length > 0; // the "no problems" message
   const customers = statuses.reduce((total, status) => total + status.customers, 0);
   byId("totals", HTMLElement).replaceChildren(
-    makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
+    makeCard("ops.nodes", `${isStale ? "?" : statuses.length}/${reports.length}`),
     makeCard("ops.customers", String(customers)),
     makeCard("ops.agents", countAgents()),
     makeCard("stats.waiting", String(queueStats?.waiting ?? "–"), formatLongestWait()),
@@ -242,6 +266,7 @@ function fillRow(row, texts, buttonText, label) {
   for (const [index, text] of texts.entries()) setText(cells[index], text);
   const button = /** @type {HTMLButtonElement} */ (row.querySelector("button"));
   setText(button, buttonText);
+  button.hidden = isStale;
   button.setAttribute("aria-label", label);
 }
 
@@ -249,13 +274,14 @@ function fillRow(row, texts, buttonText, label) {
  * @param {HTMLElement} row
  * @param {NodeReport} report
  */
-function updateNode(row, { name, since, status }) {
-  const started = relativeTime(new Date(since));
+function updateNode(row, { name, since, silentSince, status }) {
+  const started = since ? relativeTime(new Date(since)) : "–";
+  const fellSilent = silentSince ? formatFullTime(new Date(silentSince)) : "–";
   const texts =
     status === null
-      ? [t("ops.is_silent"), "", started, "", "", "", "", "", ""]
+      ? [t("ops.is_silent"), "", fellSilent, "", "", "", "", "", ""]
       : [
-          t(STATE_KEYS[status.state] ?? "ops.draining"),
+          isStale ? "?" : t(STATE_KEYS[status.state] ?? "ops.draining"),
           status.version,
           started,
           String(status.customers),
@@ -266,8 +292,8 @@ function updateNode(row, { name, since, status }) {
           status.commitP95 === null ? "–" : formatAsMs(status.commitP95),
         ];
   row.classList.toggle("silent", status === null);
-  /** @type {HTMLElement} */ (row.querySelector("button")).hidden = status === null;
   fillRow(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
+  if (status === null) /** @type {HTMLElement} */ (row.querySelector("button")).hidden = true;
 }
 
 /**
@@ -281,7 +307,6 @@ function countAgents(node) {
 }
 
 function showSessions() {
-  if (!queueStats) return;
   const matches = makeMatcher(filter.value);
   const matching = openSessions.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
@@ -331,24 +356,4 @@ async function confirmAndRun(question, confirmLabel, action) {
   } catch (error) {
     setText(resultLabel, describeError(error));
   }
-}
-
-/**
- * @param {HTMLElement} row
- * @param {ClusterProblem} problem
- */
-function updateProblem(row, problem) {
-  const [first, ...others] = (status?.troubles ?? []).filter(({ cause }) => cause === problem.text);
-  const [title, effects] = /** @type {HTMLElement[]} */ ([...row.children]);
-  setText(title, describeProblem(problem));
-  setText(effects, first ? describeProblem(first) + (others.length ? ` (+${others.length})` : "") : "");
-}
-
-/** @param {ClusterProblem} problem */
-function describeProblem(problem) {
-  // The kind "silent" covers both unresponsive and stopped nodes. Stopped nodes are not listed.
-  const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
-  const isStopped = problem.kind === "silent" && !isRegistered;
-  const { subject, detail, text } = problem;
-  return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { subject, detail, text });
 }

@@ -36,6 +36,9 @@ const NEW_COOKIE_MS = 3000;
 /** @type {(() => void)[]} called when customers may have been erased, or hidden from this agent */
 export const removalWatchers = [];
 
+/** @type {((token: string) => void)[]} called with the token that other nodes accept */
+export const renewalWatchers = [];
+
 export class Standby {
   connection;
   #account;
@@ -73,6 +76,7 @@ export class Standby {
     const isRemoval = key === KEY.ERASED || key === KEY.HIDDEN;
     if (key === KEY.WELCOME) {
       setServerTime(data.time);
+      if (data.renewal) for (const watcher of renewalWatchers) watcher(data.renewal);
       away?.connected();
       badge?.connected((event) => this.connection.send(event));
     } else if (key === KEY.PING && data.now) {

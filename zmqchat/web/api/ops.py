@@ -138,7 +138,7 @@ class ClusterStatusHandler(OpsHandler):
             listed=(await monitor.read_file()).node_names,  # as the commands see it
             read_services=lambda: monitor.health.report.health,
         )
-        self.respond(with_causes(cluster))
+        self.respond(cluster_status.with_entries(self.services.config, with_causes(cluster)))
 
 
 class NodeSessionsHandler(OpsHandler):

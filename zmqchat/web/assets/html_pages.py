@@ -21,6 +21,7 @@ from zmqchat.web.assets.other_versions import OtherVersions
 from zmqchat.web.assets.static import LimitedHandler, version
 from zmqchat.web.auth.origins import NO_SITE, origin_from_url
 from zmqchat.web.auth.shared_customer import make_mark_prefix, read_shared_customer
+from zmqchat.web.monitoring import problem_entries
 from zmqchat.web.rest.handler import ApiHandler, build_page_csp, set_security_headers
 from zmqchat.web.rest.services import Services
 
@@ -142,6 +143,7 @@ async def render_page(
         time_zones=_time_zones_text() if page == "settings" else "",
         desk=services.config.support.account,
         nodes=" ".join(origins.urls_for(handler.request, services.cluster.peers.all_urls())),
+        outages=json.dumps(problem_entries.list_outages(services.config)) if page == "ops" else "",
         auth="open" if services.access.sign_ins is None else "accounts",
         identity=services.config.auth.identity,
         returns="yes" if _is_returning_visitor(handler) else "no",

@@ -18,10 +18,13 @@ from zmqchat.store.db.dialects.sqlite_rescue import describe_rescue_copies
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
+from zmqchat.web.monitoring import problem_entries
+from zmqchat.web.monitoring.advice import Advice, for_silent_node
 from zmqchat.web.monitoring.health_report import ServiceHealth, format_age
 from zmqchat.web.monitoring.missing_machines import describe_missing
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
+from zmqchat.web.monitoring.problem_entries import Entry
 
 PATH = "/api/node"
 
@@ -55,34 +58,6 @@ class ProblemKind(enum.StrEnum):
     CONFIG = "config"
 
 
-MESSAGES = {
-    ProblemKind.DATABASE: "{subject} has a database problem: {detail}",
-    ProblemKind.NOT_RESPONDING: "{subject} is not responding: {detail}",
-    ProblemKind.REQUEST_REJECTED: "{subject} did not report its status: {detail}",
-    ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
-    ProblemKind.MISSING_HEARTBEATS: "{subject} is not receiving heartbeats from {detail}",
-    ProblemKind.DUPLICATE_NODE: "{subject} was started twice: another instance was running"
-    " at {detail}",
-    ProblemKind.STRANGER: "{subject} is ignoring frames from {detail}",
-    ProblemKind.RESTORE: "a backup was restored: e-mail, messengers, webhooks and automatic"
-    " deletion are paused until an admin confirms it, at the desk or with zmqchat confirm-restore",
-    ProblemKind.OTHER_SECRET: "{subject} has another ZMQCHAT_SECRET than {detail}, and refuses"
-    " their visitors",
-    ProblemKind.SECRET: "ZMQCHAT_SECRET was replaced without a rotation at {detail}: visitors have"
-    " lost their conversations, and earlier sign-ins, bot tokens, authenticator apps and stored"
-    " secrets no longer work",
-    ProblemKind.SETTING: "cannot use a stored setting: {detail}",
-    ProblemKind.SERVICE: "{subject}: {detail}",
-    ProblemKind.CERTIFICATE: "{subject} has a certificate problem: {detail}",
-    ProblemKind.CLOCK: "{subject} has a clock problem: {detail}",
-    ProblemKind.SLOW_EVENT_LOOP: "{subject} is slow: its event loop was busy for {detail}",
-    ProblemKind.SLOW_COMMITS: "{subject} is slow: commits are taking {detail}",
-    ProblemKind.SLOW_DELIVERY: "{subject} is slow: messages are taking {detail}",
-    ProblemKind.VERSION: "{subject} is running a different version from the other nodes: {detail}",
-    ProblemKind.CONFIG: "{subject} is configured differently from the other nodes: {detail}",
-}
-
-
 class ClusterProblem(msgspec.Struct, frozen=True):
     """A problem with a node or forwarder."""
 
@@ -92,10 +67,24 @@ class ClusterProblem(msgspec.Struct, frozen=True):
     text: str
     reason: str | None = None  # why the request to the node failed; see `RequestFailure`
     cause: str | None = None  # the text of another problem that explains this one
+    impact: str = ""  # what it means for customers
+    advice: str = ""  # what to do
+    link: str = ""  # the path of a page that can cure it
 
     @classmethod
     def create(cls, kind: ProblemKind, subject: str, detail: str) -> ClusterProblem:
-        return cls(kind, subject, detail, MESSAGES[kind].format(subject=subject, detail=detail))
+        text = problem_entries.CLUSTER[kind].text.format(subject=subject, detail=detail)
+        return cls(kind, subject, detail, text)
+
+    @classmethod
+    def of_service(cls, service: ServiceHealth) -> ClusterProblem:
+        name, detail = service.name, service.describe()
+        problem = cls(ProblemKind.SERVICE, name, detail, f"{name}: {detail}")
+        return problem.with_entry(problem_entries.for_service(service))
+
+    def with_entry(self, entry: Entry) -> ClusterProblem:
+        advice = entry.advise(self.subject)
+        return msgspec.structs.replace(self, impact=entry.impact, advice=advice, link=entry.link)
 
 
 class NodeReport(msgspec.Struct, frozen=True):
@@ -106,6 +95,8 @@ class NodeReport(msgspec.Struct, frozen=True):
     since: str  # ISO 8601; "" if the database is unavailable
     status: NodeStatus | None  # None if the node did not report its status
     problem: str = ""  # why the status is missing
+    # ISO 8601: its last heartbeat, if it has no status and another node misses it.
+    silent_since: str | None = msgspec.field(default=None, name="silentSince")
 
 
 class ClusterStatus(msgspec.Struct, frozen=True):
@@ -147,6 +138,7 @@ async def collect_status(
         for name in missing
     ]
     statuses = {report.name: report.status for report in reports if report.status is not None}
+    reports = [_with_silence(report, statuses.values()) for report in reports]
     # If the nodes are evenly split over a version or setting, the most recently started node is
     # taken to be right, since the others have probably not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(responses, name), reverse=True)
@@ -155,7 +147,7 @@ async def collect_status(
     if not statuses:
         services = list(read_services())
         problems += [
-            ClusterProblem.create(ProblemKind.SERVICE, service.name, service.describe())
+            ClusterProblem.of_service(service)
             for service in services
             if service.is_problem and service.kind != ServiceKind.MACHINE
         ]
@@ -177,8 +169,33 @@ async def collect_status(
     )
 
 
+def with_entries(config: Config, cluster: ClusterStatus) -> ClusterStatus:
+    """Give each problem its impact and advice. That of a service has them already."""
+    names = {node.name for node in cluster.nodes}
+
+    def find_entry(problem: ClusterProblem) -> Entry:
+        if problem.kind is ProblemKind.DATABASE:
+            return problem_entries.for_database(config, problem.detail)
+        entry = problem_entries.CLUSTER[problem.kind]
+        advice = problem_entries.ADVICE_BY_REASON.get(problem.reason or "", entry.advice)
+        is_silent = problem.kind is ProblemKind.NOT_RESPONDING and problem.subject in names
+        if is_silent and isinstance(advice, Advice):
+            advice = for_silent_node(config, problem.subject, advice)
+        return entry._replace(advice=advice)
+
+    problems = [one if one.advice else one.with_entry(find_entry(one)) for one in cluster.problems]
+    return msgspec.structs.replace(cluster, problems=problems)
+
+
+def _with_silence(report: NodeReport, statuses: Iterable[NodeStatus]) -> NodeReport:
+    times = [one.last_heard[report.name] for one in statuses if report.name in one.last_heard]
+    if report.status or not times:
+        return report
+    return msgspec.structs.replace(report, silent_since=iso_time(max(times)))
+
+
 def _restore_problem(cluster: str, repeat_since_ms: int | None) -> ClusterProblem:
-    text = MESSAGES[ProblemKind.RESTORE]
+    text = problem_entries.CLUSTER[ProblemKind.RESTORE].text
     if repeat_since_ms is not None:
         text += f"; first repeat the erasures made since {iso_time(repeat_since_ms)}"
         text += ", and all that was taken back since then"
@@ -270,16 +287,15 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
 
 def _find_shared_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     """Yield the problems that the nodes read from the database, once each."""
-    services: dict[str, str] = {}
+    services: dict[str, ServiceHealth] = {}
     for status in nodes.values():
         services |= {
-            one.name: one.describe()
+            one.name: one
             for one in status.services
             if one.is_problem and one.kind != ServiceKind.TLS  # see `NodeStatus.certificate`
             if one.kind != ServiceKind.MACHINE  # see `_machine_problem`
         }
-    for service, detail in services.items():
-        yield ClusterProblem.create(ProblemKind.SERVICE, service, detail)
+    yield from map(ClusterProblem.of_service, services.values())
     for detail in sorted({text for status in nodes.values() for text in status.setting_problems}):
         yield ClusterProblem.create(ProblemKind.SETTING, "settings", detail)
     if changed_at := max((status.secret_changed_at or 0 for status in nodes.values()), default=0):

@@ -82,6 +82,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     is_file_invalid: bool = False  # it could not start with that file now
     times_ahead: int = 0  # how far message times stay ahead of the clock until it is restarted
     database_note: str = ""  # a finding about the database that needs no action
+    last_heard: dict[str, int] = {}  # of each peer that it misses, in ms since 1970
 
 
 class _Sample(NamedTuple):
@@ -232,6 +233,10 @@ class NodeMonitor:
             changed_sections=file.changed_sections,
             is_file_invalid=file.is_invalid,
             times_ahead=times_ahead_ms // 1000,
+            last_heard={
+                name: self._clock.now_ms() - round(1000 * silent_s)
+                for name, silent_s in cluster.peers.silence_by_name().items()
+            },
         )
 
     async def read_file(self) -> FileState:

@@ -27,7 +27,9 @@ def test_long_alerts_fit_and_mention_no_one():
 
 
 def test_a_mailbox_that_waits_for_room_gets_the_remedy_for_the_disk():
-    health = ServiceHealth("mailbox", "", "help", "failing", cause="in any words")
+    health = ServiceHealth(
+        "mailbox", "", "help", "failing", cause="in any words", reason=CauseCode.DISK_FULL
+    )
     service = Service(ServiceId("mailbox"), "help")
-    problem = Assessed(service, health, HealthRecord(), CauseCode.DISK_FULL)
+    problem = Assessed(service, health, HealthRecord())
     assert "Enlarge the disk" in ProblemNotice([problem], [], StaffTranslator("en")).as_push().body

@@ -9,10 +9,7 @@ from zmqchat.outbound.mail.templates import MailContent, MailLinks, MailQuote
 from zmqchat.outbound.text import inline, without_links
 from zmqchat.protocol.web_push import PushMessage
 from zmqchat.store.db import backup_health
-from zmqchat.store.db.health import ServiceKind
-from zmqchat.store.db.health_causes import (
-    CauseCode,
-)
+from zmqchat.web.monitoring import problem_entries
 from zmqchat.web.monitoring.health_report import (
     BACKUP_NAMES,
     DATABASE_NAME,
@@ -27,11 +24,6 @@ MAX_SHORT_ITEMS = 3
 MAX_TITLE_BYTES = 100
 MAX_CAUSE_BYTES = 150
 
-# The causes for which a channel's settings are not at fault.
-_CAUSE_REMEDIES: dict[str, str] = {
-    CauseCode.DISK_FULL: "problem.disk_remedy",
-    CauseCode.SENDER_QUOTA: "problem.other_remedy",
-}
 _NAMES = {
     DATABASE_NAME: "problem.database",
     MEMBERS_NAME: "problem.members",
@@ -39,15 +31,6 @@ _NAMES = {
     BACKUP_NAMES[backup_health.LOCAL]: "problem.backup",
     BACKUP_NAMES[backup_health.OFFSITE]: "problem.offsite",
     BACKUP_NAMES[backup_health.FILES]: "problem.backup",
-}
-_REMEDIES: dict[str, str] = {
-    ServiceKind.DATABASE: "problem.database_remedy",
-    ServiceKind.DISK: "problem.disk_remedy",
-    ServiceKind.NODE_DISK: "problem.disk_remedy",
-    ServiceKind.DATABASE_MEMBERS: "problem.members_remedy",
-    ServiceKind.BACKUP: "problem.backup_remedy",
-    ServiceKind.CERTIFICATE: "problem.certificate_remedy",
-    ServiceKind.TLS: "problem.tls_remedy",
 }
 
 
@@ -62,7 +45,8 @@ def name_problem(problem: Assessed) -> str:
 class _NoticeItem(NamedTuple):
     title: str
     cause: str  # may quote an outside service
-    remedy: str
+    remedy: str  # short, and translated
+    entry: str = ""  # the impact and the complete advice, in English
 
 
 class ProblemNotice:
@@ -86,20 +70,22 @@ class ProblemNotice:
         return self.t(_NAMES[name]) if name in _NAMES else name
 
     def _describe(self, problem: Assessed) -> _NoticeItem:
-        default = "problem.settings_remedy" if problem.service.card else "problem.other_remedy"
-        default = _CAUSE_REMEDIES.get(problem.cause_code, default)
-        remedy = _REMEDIES.get(problem.health.kind, default)
-        if problem.service.id == backup_health.FILES:
-            remedy = "problem.backup_files_remedy"
+        entry = problem_entries.for_service(problem.health)
+        advice = problem_entries.with_link(entry.advise(problem.health.item), entry.link)
         return _NoticeItem(
             self._translate(name_problem(problem)),
             without_links(problem.health.describe()),
-            self.t(remedy),
+            self.t(entry.short),
+            f"For customers: {entry.impact}.\nWhat to do: {advice}",
         )
 
     def as_mail(self, base_url: str) -> MailContent:
         t, links = self.t, MailLinks(base_url + PATH)
-        quotes = [MailQuote(one.title, f"{one.cause}\n{one.remedy}".strip()) for one in self._items]
+        quotes = []
+        for one in self._items:
+            remedy = "" if one.entry and t.language == "en" else one.remedy
+            lines = filter(None, (one.cause, remedy, one.entry))
+            quotes.append(MailQuote(one.title, "\n".join(lines)))
         button, note = t("problem.open"), t("problem.note")
         return MailContent(self._subject, self._intro, quotes, button, note, links)
 

@@ -1,4 +1,4 @@
-"""The advice of `zmqchat doctor` that depends on where it runs.
+"""The advice that depends on where zmqchat runs, or on the error of a database.
 
 A container has no systemd and often no nodes.yaml. Its platform starts the processes, sets their
 limits, and mounts their files.
@@ -63,6 +63,11 @@ FIND_SQLITE_FILE = Advice(
     " if the file was deleted, leave the nodes running, and see docs/operators/troubleshooting.md",
     "if no node has run yet, start one, which creates it. Otherwise mount its volume; if the file"
     " was deleted, leave the nodes running, and see docs/operators/troubleshooting.md",
+)
+CHECK_SQLITE_FILE = (
+    "check that the SQLite file is in its place, writable, and on a disk with free space. If it is"
+    " gone, leave the nodes running, since they save a copy. To see the cause, run on the node's"
+    " machine: zmqchat doctor"
 )
 OPEN_SQLITE_FILE = Advice(
     "grant read and write access to the file, or correct its path in nodes.yaml",

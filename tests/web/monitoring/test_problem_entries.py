@@ -1,0 +1,51 @@
+"""Every kind of problem has an entry, which each reader shows."""
+
+import msgspec
+import pytest
+
+from tests.support.node_statuses import HEALTHY
+from zmqchat.config.feature_modules import find_declared
+from zmqchat.features.alerts.problems.notice import ProblemNotice
+from zmqchat.features.assist.settings import HEALTH_KIND as ASSIST
+from zmqchat.features.orders.settings import SERVICE as ORDERS
+from zmqchat.i18n.catalogues import read_catalogue
+from zmqchat.i18n.translator import StaffTranslator
+from zmqchat.settings.services import Service
+from zmqchat.store.db.health import HealthRecord, ServiceId, ServiceKind
+from zmqchat.web.monitoring.cluster_status import ProblemKind, find_problems
+from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
+from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES
+
+
+def test_every_kind_of_problem_has_an_entry():
+    assert set(CLUSTER) == set(ProblemKind) - {ProblemKind.SERVICE}
+    assert set(SERVICES) == {*ServiceKind, ASSIST, ORDERS.kind}
+    features = {one.__module__.split(".")[2] for one in find_declared("settings", "list_services")}
+    assert features == {"assist", "email", "messengers", "orders"}, "add its kinds above"
+    for entry in (*CLUSTER.values(), *SERVICES.values()):
+        assert entry.impact
+        assert entry.advise("n1")
+        assert entry.short in read_catalogue("en", "server")
+
+
+@pytest.mark.parametrize(
+    ("name", "code", "advice", "link"),
+    [
+        ("mail", None, "check the mail server", "/settings/mail"),
+        ("mail", "sign_in_refused", "password", "/settings/mail"),
+        ("mailbox help (sending)", "sign_in_refused", "password", "/settings/mailbox?id=help"),
+        ("mail", "sending_limit", "the mail server works", "/settings/mail"),
+    ],
+)
+def test_the_status_and_the_alert_share_an_entry(name, code, advice, link):
+    """The report has only the fields that the last release sends."""
+    health = ServiceHealth("mail", "help", name, "failing", True, queued=1200, cause_code=code)
+    (problem,) = find_problems({"n1": msgspec.structs.replace(HEALTHY, services=[health])})
+    assert advice in problem.advice
+    assert problem.link == link
+    assert ("1,200 queued" in problem.text) is (code == "sending_limit")
+    assessed = Assessed(Service(ServiceId("mail"), name), health, HealthRecord())
+    for language in ("en", "de"):
+        mail = str(ProblemNotice([assessed], [], StaffTranslator(language)).as_mail(""))
+        assert problem.impact in mail
+        assert problem.advice in mail
