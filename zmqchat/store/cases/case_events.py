@@ -147,9 +147,9 @@ class ScheduledAnswerSent(Event, frozen=True):
 
 
 class LetterSent(Event, frozen=True):
-    """The time for undoing an answer is over. This follows `ScheduledAnswerSent`."""
+    """A held or scheduled e-mail has left. For an answer, this follows `ScheduledAnswerSent`."""
 
-    assignee: str | None  # its author, unless the case was handed over meanwhile
+    assignee: str | None  # its author, unless the case was handed over or she has lost access
     written_at: int
 
 

@@ -25,6 +25,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import routes
 from zmqchat.store.db.transactions import open_database
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import conversation_lists, files, scheduled
@@ -196,6 +197,22 @@ async def test_what_happens_during_the_hold_stays(tmp_path):
         case = await read_case(shop, name)
         assert case.waiting_since
         assert (case.team, case.assignee) == ("billing", None)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_answer", [True, False])
+@pytest.mark.parametrize("has_access", [True, False])
+async def test_a_scheduled_mail_assigns_an_author_with_access(tmp_path, is_answer, has_access):
+    async with open_shop(tmp_path) as shop:
+        body = {"conversation": await receive(shop)} if is_answer else NEW
+        await write(shop, **body, deliverAt=shop.services.clock.now_ms() + 10**8)
+        await shop.node.jobs.stop()
+        await change(shop, ConversationTable.update(team="billing"))
+        teams = frozenset({"billing"} if has_access else ())
+        viewer = Viewer("anna", teams, auditor=not (has_access or is_answer))
+        change_rules(shop.store, viewers={"anna": viewer})
+        case = await read_case(shop, await end_hold(shop))
+        assert case.assignee == ("anna" if has_access else None)
 
 
 @pytest.mark.long

@@ -12,6 +12,7 @@ from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases, references
 from zmqchat.store.cases.case_events import Forwarded, LetterSent
 from zmqchat.store.cases.case_state import Author
@@ -20,6 +21,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.visibility import may_change
 from zmqchat.store.messages import conversations, scheduled, scheduled_answers
 from zmqchat.store.messages.scheduled import DueMessage
 from zmqchat.store.models import CaseEntryTable, ConversationTable, FileTable
@@ -45,7 +47,11 @@ def release(transactions: Transactions, store: Store, claimed: DueMessage) -> Re
                     ErrorCode.DISABLED, "the recipient is blocked", reason="address_blocked"
                 )
             draft = replace(draft, assigns_case=not (letter.later or draft.by_bot))
-            return _store(transactions, now_ms, store, draft, letter)
+            stored, updates = _store(transactions, now_ms, store, draft, letter)
+            if letter.later:
+                customer = stored[0].message.conversation
+                updates += _assign(transactions, now_ms, due, letter, customer)
+            return stored, updates
         if claimed.draft.after_seq is None:  # its author has chosen to send it now
             draft = replace(draft, after_seq=None, reply_route=letter.reply_route)
         elif letter.later and scheduled_answers.find_blocked(database, [draft.conversation]):
@@ -177,11 +183,25 @@ def _update_case(
     is_undecided = due.written_at is not None and not has_ended_wait
     if is_undecided or draft.after_seq is not None:
         updates.append(scheduled_answers.confirm_in_transaction(transactions, now_ms, due, seq))
-    if due.written_at is not None and not letter.later:
-        handover = _find_handover(transactions.database, customer, due.written_at)
-        event = LetterSent(None if handover else draft.author, due.written_at)
-        updates.append(cases.apply_if_exists(transactions, now_ms, customer, event))
-    return [(customer, update) for update in updates if update]
+    assigned = _assign(transactions, now_ms, due, letter, customer)
+    return [(customer, update) for update in updates if update] + assigned
+
+
+def _assign(
+    transactions: Transactions, now_ms: int, due: DueMessage, letter: HeldLetter, customer: str
+) -> cases.Updates:
+    """Give an unassigned case to the author, unless it was handed over or she has lost access."""
+    database, author, written_at = transactions.database, due.draft.author, due.written_at or now_ms
+    row = cases.lock(database, customer)
+    account, viewer = accounts.find(database, author), transactions.viewers.get(author)
+    has_lost_access = (account is not None and account.disabled) or (
+        viewer is not None and not may_change(viewer, row.team, None)
+    )
+    is_out = has_lost_access or due.draft.by_bot or _find_handover(database, customer, written_at)
+    # A snooze that began after "Send later" keeps its time.
+    event = LetterSent(None if is_out else author, now_ms if letter.later else written_at)
+    update = cases.apply(transactions, now_ms, row, event)
+    return [(customer, update)] if update else []
 
 
 @case_entries.EntryFinder
