@@ -159,7 +159,7 @@ async function explainOutage() {
 function showOtherNodes(reports) {
   const others = reports.filter(({ url, status }) => status && new URL(url).origin !== location.origin);
   const hasMoved = cluster.origin !== location.origin;
-  otherNodesNotice.hidden = others.length === 0 || !(hasMoved || (isStale && reports.length > 1));
+  otherNodesNotice.hidden = others.length === 0 || !(isStale ? !hasMoved && reports.length > 1 : hasMoved);
   const label = t("ops.other_nodes");
   // Replacing unchanged links would take the focus from them.
   if (otherNodesNotice.textContent === label + others.map(({ name }) => name).join("")) return;

@@ -67,7 +67,14 @@ export function showProblems({ troubles: problems, nodes }, origin) {
       const [first, ...others] = problems.filter(({ cause }) => cause === problem.text);
       const effects = first ? describe(first) + (others.length ? ` (+${others.length})` : "") : "";
       const url = link ? origin + link : "";
-      return { key: `${index} ${kind} ${subject}`, title: describe(problem), effects, impact, advice, url };
+      return {
+        key: `${index} ${kind} ${subject}`,
+        title: describe(problem),
+        effects,
+        impact,
+        advice,
+        url,
+      };
     });
   problemList.show(rows);
 }
@@ -75,7 +82,9 @@ export function showProblems({ troubles: problems, nodes }, origin) {
 /** @param {keyof typeof OUTAGE_KEYS | null} outage why there is no status; the page has its entry */
 export function showOutage(outage) {
   const entries = JSON.parse(metaContent("zmqchat-outages"));
-  outageList.show(outage ? [{ key: outage, title: t(OUTAGE_KEYS[outage]), ...entries[outage] }] : []);
+  outageList.show(
+    outage ? [{ key: outage, title: t(OUTAGE_KEYS[outage]), ...entries[outage] }] : [],
+  );
 }
 
 /** @param {string} id */
@@ -93,7 +102,9 @@ function makeList(id) {
  * @param {ProblemRow} problem
  */
 function updateRow(row, { title, effects = "", impact = "", advice = "", url = "" }) {
-  const [heading, effectsLine, impactLine, adviceLine, link] = /** @type {HTMLElement[]} */ ([...row.children]);
+  const [heading, effectsLine, impactLine, adviceLine, link] = /** @type {HTMLElement[]} */ ([
+    ...row.children,
+  ]);
   setText(heading, title);
   setText(effectsLine, effects);
   fillLine(impactLine, t("ops.impact"), impact);

@@ -4,7 +4,7 @@ The cluster page, `zmqchat status`, `zmqchat doctor` and the admins' alerts all 
 is chosen by the process that shows it, so it also explains the reports of older nodes.
 """
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 from urllib.parse import quote
 
 from zmqchat.config import Config, sqlite_path
@@ -299,7 +299,7 @@ DAILY_BACKUP = Entry(_NO_BACKUP, _DAILY_BACKUP, short="problem.backup_files_reme
 _NEWER_SERVICE = Entry("unknown to this version", "run zmqchat doctor on an upgraded node")
 
 # By `CauseCode`: what differs from the service's entry.
-_BY_CAUSE: dict[str, dict[str, str | Advice]] = {
+_BY_CAUSE: dict[str, dict[str, Any]] = {
     "sign_in_refused": {
         "advice": "the mail server refuses the sign-in: enter the current user name and password,"
         " or sign in again, then send a test. Some providers require an app password"
@@ -331,7 +331,7 @@ def for_service(health: ServiceHealth) -> Entry:
     elif health.kind == "mail" and health.name != "mail":  # a mailbox's own server
         entry = entry._replace(link=SERVICES["mailbox"].link)
     changes = _BY_CAUSE.get(health.cause_code or health.reason, {})
-    entry = Entry(**(entry._asdict() | changes))
+    entry = entry._replace(**changes)
     return entry._replace(link=entry.link.format(item=quote(health.item, safe="")))
 
 
