@@ -613,6 +613,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     @event(3, by=people, customer=customers, action=st.sampled_from(["Reopen", "Take", "GiveBack"]))
     def reopen_or_take(self, by, customer, action):
         other_since = self.product.waiting_since(OTHER[customer])
+        had_snooze = self.product.case(customer).reminder is not None
         self.product.act(by, customer, action)
         if other_since != self.product.waiting_since(OTHER[customer]):
             self._release_target(self.records[OTHER[customer]])
@@ -621,6 +622,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             record.unblock(self.now_ms)
         if record.is_done or action == "Take":
             record.turn.give_to_person()
+        if action in ("Reopen", "UndoSpam") and not had_snooze:
+            record.undo_closing()
         record.reopen_by_agent(self.now_ms)
         record.is_handover_closed = False
         if action in ("Take", "GiveBack"):

@@ -380,6 +380,12 @@ class Record:
     def reopen(self) -> None:
         self.is_done, self.closed_by_person_ms = False, None
 
+    def undo_closing(self) -> None:
+        """A question that was closed without an answer counts again, also after a newer one."""
+        is_closed = self.waits and self.waits[-1].closed_as in ("done", "thanks")
+        if is_closed and self.since_ms is not None and not self._answer_since_closing():
+            self.since_ms = self.waits.pop().since_ms
+
     def reopen_by_agent(self, now_ms: int) -> None:
         if self._last_wait_closed_as("done", "blocked") and (
             answer := self._answer_since_closing()

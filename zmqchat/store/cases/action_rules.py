@@ -76,6 +76,8 @@ def _close(case: CaseState, event: events.Close, now_ms: int) -> Change:
 
 
 def _reopen(case: CaseState, event: events.Reopen, now_ms: int) -> Change:
+    if case.follows_closed_wait and case.snooze is None:  # a new message has opened the case
+        case = replace(case, waiting_since=case.waits[-1].since, waits=case.waits[:-1])
     return Change(steps.reopened(case, now_ms), NewEntry(CaseAction.REOPEN, event.by))
 
 

@@ -87,6 +87,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
         thanked_at=_find_thanks_time(database, row, waits) if row.is_done else None,
         edited_at=0 if row.waiting_since is None else _find_edit_time(database, row),
         late_answer=late_answer,
+        follows_closed_wait=bool(waits) and _follows_closed_wait(database, row, waits[-1]),
         typed_at=row.typed_at,
     )
     since = wait_rules.open_since(case)
@@ -113,6 +114,12 @@ def _make_wait(row: ConversationTable, *columns: Any) -> Wait:
     elif reason in (None, WaitEnd.SNOOZED):
         reason = WaitEnd.SNOOZED if ended_at == row.snoozed_at else WaitEnd.CLOSED
     return Wait(since, ended_at, WaitEnd(reason), agent, bool(is_bot), wait_id)
+
+
+def _follows_closed_wait(database: Database, row: ConversationTable, last: Wait) -> bool:
+    if row.waiting_since is None or last.reason not in (WaitEnd.CLOSED, WaitEnd.THANKS):
+        return False
+    return find_answer(database, row, is_after(last.ended_at)) is None
 
 
 def _is_closed_follow_up(database: Database, wait: Wait) -> bool:

@@ -48,6 +48,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
       and that is answered       -       yes, if it was snoozed          -
       its source is handed over  -       -                               the source's
     reopen                       open    again, if unanswered            -
+      after a new question       -       from the closed, unanswered one -
     unblock                      (3)     again, if blocked unanswered    -
     mark as unanswered, urgent   open    again                           -
     snooze                       open    paused (4)                      -

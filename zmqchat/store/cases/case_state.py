@@ -116,6 +116,7 @@ class CaseState(msgspec.Struct, frozen=True, gc=False):
     waits_with_thanks: bool = False  # the customer is in the queue only because of thanks
     edited_at: int = 0  # when the customer last edited a recent message
     late_answer: Answer | None = None  # the first answer since the case was closed without one
+    follows_closed_wait: bool = False  # the customer waits again, and the last wait has no answer
     typed_at: int | None = None  # when an agent was last seen typing
     open_thread_at: int | None = None  # of several threads, the oldest unanswered mail's time
 
