@@ -88,7 +88,7 @@ def test_buttons_lead_to_answers_and_to_a_person(
     page.locator("#text").fill("A draft")
     buttons.first.press("Enter")
     nora.sees(HOURS)
-    expect(nora.bubble("Opening hours")).to_be_focused()
+    expect(page.locator("#text")).to_be_focused()
     expect(nora.bubble(HOURS).locator(".author")).to_have_text(f"{NAME} · Automatic")
     page.reload()
     expect(buttons.last).to_be_in_viewport()

@@ -66,13 +66,14 @@ export class DisplayNames {
 
   /**
    * @param {string} displayName an agent's display name
+   * @param {boolean} isBot by default, whether a bot of the team has this name
    * @returns {string} the name to display, marked as a bot where applicable
    */
-  agentLabel(displayName) {
+  agentLabel(displayName, isBot = this.#bots.includes(displayName)) {
     if (displayName === DESK) return t("service.name"); // the owner has not chosen a name
     this.onAgentShown(displayName);
     const name = this.#firstNames.get(displayName) ?? displayName;
-    return this.#bots.includes(displayName) ? t("desk.bot", { name }) : name;
+    return isBot ? t("desk.bot", { name }) : name;
   }
 
   /**

@@ -54,7 +54,7 @@ export function isErased({ withdrawn, msg }) {
 export function authorName(message, { desk, side, names }) {
   const { agent, sender } = message;
   if (agent === null && sender !== desk) return sender === side ? t("message.you") : names.get(sender);
-  const name = agent === null ? t("service.author") : names.agentLabel(agent);
+  const name = agent === null ? t("service.author") : names.agentLabel(agent, side === desk && !!message.automatic);
   return side === desk ? name : markAutomatic(name, message); // the desk's names say "(bot)"
 }
 

@@ -3,7 +3,8 @@
  *
  * While the thread is near its end, new messages scroll into view. Otherwise it keeps its position
  * when rows are added. A conversation opens at the end. Once the read marks have loaded, the thread
- * jumps to the first unread message, unless the user has already scrolled.
+ * jumps to the first unread message, unless the user has already scrolled. For a customer, a new
+ * answer scrolls no further than its start, so a tall one is read only once she has scrolled on.
  *
  * @typedef {import("./timeline.js").Row} Row
  * @typedef {import("./bubble.js").Entry} Entry
@@ -104,7 +105,8 @@ export class Thread {
     this.#rows.show(rows);
     moveTabStop(this.#list);
     this.#entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
-    if (this.#startKey && this.#entries.some(({ seq }) => seq > this.#newestSeq)) this.#startKey = "";
+    const arrived = this.#entries.filter(({ seq }) => seq > this.#newestSeq).pop();
+    if (arrived) this.#startKey = this.#newestSeq && arrived.isFromDesk && !arrived.isOwn ? arrived.key : "";
     if (anchor === null) this.#followEnd();
     else this.#keepPosition(anchor, top);
     const start = this.#mayMoveToStart && this.#entries.find(({ isStart }) => isStart);

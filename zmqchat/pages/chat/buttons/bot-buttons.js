@@ -36,7 +36,13 @@ export class BotButtons {
     const person = t("buttons.person");
     const choices = labels
       .filter((label) => label !== person || this.#turn.topic !== "person")
-      .map((label) => ({ label, onPress: () => chat.sendChoice(label, label === person || undefined) }));
+      .map((label) => ({
+        label,
+        onPress: () => {
+          chat.composer.focus(); // not with a touch keyboard: then the group moves the focus to her message
+          chat.sendChoice(label, label === person || undefined);
+        },
+      }));
     this.#group.show(choices, t("buttons.label"));
   }
 }
