@@ -75,14 +75,14 @@ class Lease:
         for lease in group:
             lease.is_renewing = True
         try:
-            has_all = await self._store.write(renew, [one.key for one in group], self.holder)
+            renewed = await self._store.write(renew, [one.key for one in group], self.holder)
         finally:
             for lease in group:
                 lease.is_renewing = False
         for lease in group:
-            if has_all and lease.is_held:  # it may have been released meanwhile
+            if lease.key in renewed and lease.is_held:  # it may have been released meanwhile
                 lease.renewed_at = now
-        return has_all and self.is_held
+        return self.key in renewed and self.is_held
 
     async def release(self) -> None:
         if self.is_held:
@@ -108,11 +108,15 @@ def acquire(
         return key_values.swap(transactions.database, key, lease, f"{holder} {now_ms + LEASE_MS}")
 
 
-def renew(transactions: Transactions, keys: list[str], holder: str) -> bool:
-    """Renew a holder's leases in one statement; return False if it has lost any."""
+def renew(transactions: Transactions, keys: list[str], holder: str) -> list[str]:
+    """Renew a holder's leases in one statement; return the keys of those that it still had."""
+    database = transactions.database
     with transactions.write() as now_ms:
-        arguments = (keys, f"{holder} ", len(holder) + 1, f"{holder} {now_ms + LEASE_MS}")
-        return bool(_update_held.execute(transactions.database, arguments).rowcount == len(keys))
+        value = f"{holder} {now_ms + LEASE_MS}"
+        updated = _update_held.execute(database, (keys, f"{holder} ", len(holder) + 1, value))
+        if updated.rowcount == len(keys):
+            return keys
+        return [key for key in keys if key_values.get(database, key) == value]
 
 
 @PreparedQuery
