@@ -81,11 +81,10 @@ class ProblemNotice:
 
     def as_mail(self, base_url: str) -> MailContent:
         t, links = self.t, MailLinks(base_url + PATH)
-        quotes = []
-        for one in self._items:
-            remedy = "" if one.entry and t.language == "en" else one.remedy
-            lines = filter(None, (one.cause, remedy, one.entry))
-            quotes.append(MailQuote(one.title, "\n".join(lines)))
+        quotes = [
+            MailQuote(one.title, f"{one.cause}\n{one.remedy}\n\n{one.entry}".strip())
+            for one in self._items
+        ]
         button, note = t("problem.open"), t("problem.note")
         return MailContent(self._subject, self._intro, quotes, button, note, links)
 
