@@ -152,9 +152,9 @@ class ClusterBench:
         with ProcessPoolExecutor(len(builds) if self._plan.together else 1) as generators:
             for _ in self.runs:
                 each = [settings._replace(build=build) for build in builds]
-                results = generators.map(scenarios.SCENARIOS[name], each, repeat(self._folder))
+                results = generators.map(_run_relay, repeat(name), each, repeat(self._folder))
                 for build, found in zip(builds, results, strict=True):
-                    measured[build.label(name)].append(found[name])
+                    measured[build.label(name)].append(found)
                 builds.reverse()
         self._record(measured)
 
@@ -324,6 +324,12 @@ class ClusterBench:
 
     def _log(self, text: str) -> None:
         click.echo(f"{time.monotonic() - self._started_at:4.0f} s  {text}", err=True)
+
+
+def _run_relay(name: str, settings: Settings, parent: Path) -> Figures:
+    """Each build has its own folder, since they may run at the same time."""
+    with tempfile.TemporaryDirectory(dir=parent) as folder:
+        return scenarios.SCENARIOS[name](settings, Path(folder))[name]
 
 
 def _require_mariadb() -> None:
