@@ -15,7 +15,7 @@ from zmqchat.features.replies import queries
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.cases import case_entries, topics
 from zmqchat.store.messages import conversations
-from zmqchat.store.models import fetch_rows
+from zmqchat.store.models import ServiceHealthTable, fetch_rows
 from zmqchat.store.models.first_answers import FirstAnswerTable
 
 ARTICLES = {
@@ -126,14 +126,17 @@ class Answering:
         return await self.rows(FirstAnswerTable.outcome)
 
     async def pass_time(self, ms):
-        """Make the attempts older, and run the job."""
+        """Make the attempts and the model's last success older, and run the job."""
 
         def shift(transactions):
             table = FirstAnswerTable
             with transactions.write():
                 update = table.update(at=table.at - ms, check_at=table.check_at - ms)
                 update.execute(transactions.database)
+                earlier = ServiceHealthTable.succeeded_at - ms
+                ServiceHealthTable.update(succeeded_at=earlier).execute(transactions.database)
 
+        await self.store.health.flush()
         await self.store.write(shift)
         await self.node.jobs.run("follow up on first answers")
 

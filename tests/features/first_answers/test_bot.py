@@ -20,6 +20,7 @@ from tests.support.client import DESK, V1Client, eventually, identity_of, until
 from tests.support.cluster_processes import ClusterProcesses, with_constants
 from zmqchat.config.sections.data import Masking
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.assist.endpoint import LanguageModel
 from zmqchat.features.first_answers import attempts, bot, limits
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
@@ -333,6 +334,15 @@ async def test_a_slow_a_failing_and_a_dying_model_cause_a_pause(tmp_path, model,
         await shop.pass_time(30_000)
         assert not await ask("answered")
         assert await shop.outcomes() == ["error", "error", "error", "left", "sent"]
+
+        model.response = 500, {}
+        for user in ("ann", "ben", "cem"):
+            assert await ask(user)
+        assert (await shop.bot.read_status()).obstacle == "errors"
+        model.response = None
+        await shop.services.component(LanguageModel).test()
+        await shop.store.health.flush()
+        assert not await ask("tested"), "a successful test ends the pause"
 
 
 async def test_the_model_reads_no_reply_by_e_mail(tmp_path, model):

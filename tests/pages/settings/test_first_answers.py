@@ -18,12 +18,15 @@ def test_an_owner_tries_first_answers_and_turns_them_on(windows, start):
         part = page.locator(".first-answers")
         expect(part).to_contain_text(f"{model.server_port} without an agent's request")
         expect(part).to_contain_text("No article is published")
+        part.get_by_text("Try it first").click()
+        box(page, "A customer's question").fill("Can I return yarn?")
+        page.keyboard.press("Enter")
+        expect(part.get_by_text("No article is published")).to_have_count(2)
         with staff.transactions() as transactions:
             publish(transactions, "Returns", {"en": RETURNS})
         expect(part).not_to_contain_text("No article is published")
 
         model.reply = picking("unused yarn")
-        part.get_by_text("Try it first").click()
         box(page, "A customer's question").fill("Can I return <b>yarn</b>?")
         page.keyboard.press("Enter")
         results = part.locator("details:last-child li:has(> .trial-question)")
@@ -55,3 +58,7 @@ def test_an_owner_tries_first_answers_and_turns_them_on(windows, start):
         model.reply = perfect
         click(page, "Repeat the exam")
         expect(part).to_contain_text("First answers are on")
+        model.response = 500, {}
+        click(page.locator("#assist"), "Save and test")
+        expect(page.locator("#assist .health")).to_contain_text("Not working")
+        expect(part).not_to_contain_text("First answers are on")

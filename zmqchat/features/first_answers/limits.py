@@ -6,7 +6,8 @@ import msgspec
 
 from zmqchat.features.assist import queries as assist_queries
 from zmqchat.features.assist.endpoint import Charge
-from zmqchat.store.db import key_values
+from zmqchat.features.assist.settings import HEALTH_KIND
+from zmqchat.store.db import health, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import ConversationTable, fetch_rows
 from zmqchat.store.models.first_answers import FirstAnswerTable, Outcome
@@ -35,6 +36,12 @@ def _select_requests(since_ms: int) -> Any:
     return table.select(table.at).where(table.at > since_ms, table.has_request)
 
 
+def _last_success_ms(database: Database) -> int:
+    """Any use of the model counts, such as the owner's test, or the exam of another model."""
+    record = health.read(database).get((health.ServiceId(HEALTH_KIND), health.Stage.DELIVERY))
+    return (record and record.succeeded_at) or 0
+
+
 def _find_obstacle(
     database: Database, now_ms: int, daily_limit: int
 ) -> tuple[Obstacle, int] | tuple[None, None]:
@@ -48,7 +55,8 @@ def _find_obstacle(
     ended = ended.where(table.outcome.not_in([Outcome.PENDING, Outcome.REPLACED]))
     rows = fetch_rows(database, ended.limit(ERRORS_BEFORE_PAUSE))
     errors = [at for at, outcome in rows if outcome == Outcome.ERROR]
-    if len(errors) == ERRORS_BEFORE_PAUSE and now_ms < errors[0] + PAUSE_MS:
+    is_paused = len(errors) == ERRORS_BEFORE_PAUSE and now_ms < errors[0] + PAUSE_MS
+    if is_paused and _last_success_ms(database) <= errors[0]:
         return "errors", errors[0] + PAUSE_MS
     return None, None
 

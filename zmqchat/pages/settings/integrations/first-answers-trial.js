@@ -49,11 +49,11 @@ export function makeTrial(card) {
     setText(notice, t("first_answers.try_hint", { host: url?.split("/")[2] ?? "" }));
     if (model === `${url} ${name}`) return;
     model = `${url} ${name}`; // the results describe another model
-    controller.abort();
-    results.replaceChildren();
-    setText(progress, "");
+    clear();
   });
-  return disclosure(
+  /** @type {string[] | undefined} */
+  let sitesWithArticles;
+  const element = disclosure(
     t("first_answers.try"),
     notice,
     ...(sites.length > 1 ? [new Field(t("website.title"), site.element).element] : []),
@@ -63,6 +63,19 @@ export function makeTrial(card) {
     progress,
     results,
   );
+  return { element, setSites };
+
+  /** @param {string[]} names the sites with articles; results such as "No article" depend on them */
+  function setSites(names) {
+    if (sitesWithArticles && JSON.stringify(names) !== JSON.stringify(sitesWithArticles)) clear();
+    sitesWithArticles = names;
+  }
+
+  function clear() {
+    controller.abort();
+    results.replaceChildren();
+    setText(progress, "");
+  }
 
   function startTyped() {
     const typed = text.value.trim();

@@ -22,6 +22,7 @@ import { make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { showsNodes } from "../../ui/unchanged.js";
 import { getCards } from "../cards.js";
+import { watchHealth } from "../health.js";
 import { settingField } from "../setting.js";
 import { siteName } from "../website/sites.js";
 import { makeTrial } from "./first-answers-trial.js";
@@ -46,6 +47,8 @@ export function makeFirstAnswers(card) {
   );
   const repeat = row(button(t("first_answers.exam_repeat"), () => attempt(errorLabel, repeatExam)));
   const modes = menuControl(Object.keys(MODES), (mode) => t(MODES[mode]));
+  const trial = makeTrial(card);
+  let isFailing = false; // the card says "Not working"
   const element = make(
     "section",
     "form-stack first-answers",
@@ -58,11 +61,16 @@ export function makeFirstAnswers(card) {
     mistakesPart,
     repeat,
     errorLabel,
-    makeTrial(card),
+    trial.element,
   );
   mistakesPart.hidden = repeat.hidden = true;
   announceChanges(lines);
   const reload = poll("/api/first-answers/status", show);
+  watchHealth((services) => {
+    const wasFailing = isFailing;
+    isFailing = services.some(({ kind, state }) => kind === "assist" && state === "failing");
+    if (isFailing !== wasFailing) reload();
+  });
   card.watch(() => {
     element.hidden = !(card.values.url && card.values.model);
     setText(
@@ -76,7 +84,8 @@ export function makeFirstAnswers(card) {
   /** @param {Status} status */
   function show(status) {
     const isOn = card.values.first_answers !== "off";
-    showChildren(lines, [...describe(status, isOn)]);
+    showChildren(lines, [...describe(status, isOn, isFailing)]);
+    trial.setSites(status.sitesWithArticles);
     showChildren(mistakes, status.exam.failed.map(makeMistake));
     mistakesPart.hidden = status.exam.failed.length === 0;
     repeat.hidden = !isOn || status.exam.state === "none";
@@ -91,8 +100,10 @@ export function makeFirstAnswers(card) {
 /**
  * @param {Status} status
  * @param {boolean} isOn
+ * @param {boolean} isFailing
  */
-function* describe({ exam, hasPassed, sitesWithArticles, obstacle, until, answersToday }, isOn) {
+function* describe(status, isOn, isFailing) {
+  const { exam, hasPassed, sitesWithArticles, obstacle, until, answersToday } = status;
   const { state, cause } = exam;
   const texts = [t(`first_answers.exam_${state}`)];
   if (cause && cause !== "restore_hold") texts.push(describeModelFailure(cause));
@@ -113,7 +124,7 @@ function* describe({ exam, hasPassed, sitesWithArticles, obstacle, until, answer
   if (!(isOn && hasPassed) || obstacle === "restore_hold") return;
   if (obstacle)
     yield makeLine("bad", t(`first_answers.${obstacle}`, { time: formatUpcoming(until ?? 0) }));
-  else {
+  else if (!isFailing) {
     const line = makeLine(
       "good",
       t("first_answers.active", { number: answersToday.toLocaleString(currentLocale()) }),
