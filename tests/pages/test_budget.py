@@ -75,7 +75,7 @@ def test_the_desk_of_an_admin_is_light(windows: Windows, staff: Staff) -> None:
     page = staff.desk(windows, admin, prepare=wire.tap).page
     expect(page.locator("#checklist")).to_be_visible()
     page.wait_for_load_state("networkidle")
-    assert wire.requests >= 10
+    assert wire.requests > 10
     assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"
 
 
