@@ -149,6 +149,7 @@ def test_a_required_authenticator_app_is_set_up_recovered_and_reset(windows, sta
     open_sign_in(page, f"{url}?next=/profile")
     page.set_viewport_size(SMALL_PHONE)
     fill_in(page, name)
+    expect(page.get_by_text("On this computer, open http://localhost:")).to_be_visible()
     page.get_by_label("6-digit code").fill("1")
     click(page, "Verify")
     expect(page.get_by_text("This code is wrong")).to_be_in_viewport()

@@ -181,7 +181,7 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     desk.select("Ida")
     desk.draft_note("of Ida")
     asked.pop().fulfill(json={"code": 0, "msg": "still no"})
-    hears(desk.page, "still no", exact=True)
+    hears(desk.page, "Your text is kept, but was not sent: still no", exact=True)
     expect(note).to_have_value("of Ida")
     desk.select("Ivo")
     expect(note).to_have_value("three")
