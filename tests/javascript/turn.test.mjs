@@ -18,7 +18,7 @@ const { listChoices } = await import("../../zmqchat/pages/chat/buttons/choices.j
 const NOW = Date.UTC(2026, 0);
 const question = { conversation: "bob", sender: "bob", createTime: new Date(NOW).toISOString() };
 const person = { ...question, sender: "desk" };
-const bot = { ...person, automatic: true };
+const bot = { ...person, seq: 2, automatic: true };
 const notice = { ...bot, interim: true };
 
 let turn;
@@ -51,14 +51,13 @@ for (const [name, messages, expected] of [
 }
 
 test("the exits end with the topic, and return only with the next answer", () => {
-  tick(2);
   for (const topic of ["person", "done"]) {
     turn.set({ topic, botMs: 0 });
     assert.deepEqual(exits(question, bot), []);
   }
   turn.set({ topic: "bot", botMs: 0 });
   assert.deepEqual(exits(question, bot, question), []);
-  const later = { ...bot, createTime: new Date(NOW + 9).toISOString() };
+  const later = { ...bot, seq: 4 };
   assert.deepEqual(exits(question, bot, question, later, question), ["person"]);
 });
 

@@ -5,8 +5,6 @@
  * @typedef {import("../client/protocol.js").TurnState} TurnState
  */
 
-import { serverNow } from "../client/clock.js";
-
 // TURN follows WELCOME and the customer's messages, but only if it has something new to say.
 const CONFIRM_MS = 1000;
 const GRACE_MS = 3000; // each question gets 2.5 s without any bot's `take`, and nodes' clocks differ
@@ -16,7 +14,7 @@ export class Turn {
   topic = "bot";
   #hasBots = false;
   #isTaken = false;
-  #doneAt = 0;
+  #doneSeq = 0; // the last answer of an earlier topic
   #botTimer = 0;
   #questionTimer = 0;
   #resetTimer = 0;
@@ -44,7 +42,6 @@ export class Turn {
     this.topic = topic;
     this.#hasBots = true;
     this.#isTaken = botMs > GRACE_MS;
-    if (topic === "done") this.#doneAt = serverNow();
     this.#questionTimer = 0;
     this.#botTimer = botMs && this.#after(botMs, () => (this.#botTimer = 0));
     this.#onChanged();
@@ -71,9 +68,10 @@ export class Turn {
   findExits(messages) {
     const said = messages.filter(({ interim }) => !interim);
     const last = said.filter((one) => one.sender !== one.conversation || one.wantsPerson).at(-1);
+    if (this.topic === "done") this.#doneSeq = last?.seq ?? 0;
     if (!last?.automatic || this.topic !== "bot") return { person: false, solved: false };
     if (last === said.at(-1)) return { person: true, solved: !last.withdrawn };
-    return { person: Date.parse(last.createTime) > this.#doneAt, solved: false }; // not for an earlier topic
+    return { person: last.seq > this.#doneSeq, solved: false };
   }
 
   /**

@@ -319,7 +319,9 @@ export class Lists {
     const { showsReserved, withBots } = this.#totals;
     const count = this.#totals.countReserved(filter, waiting, others);
     const number = this.#totals.select(filter, withBots).length;
-    setText(this.#reservedToggle, t(`desk.${showsReserved ? "hide" : "show"}_${count > 0 ? "theirs" : "bots"}`));
+    const show = count > 0 ? "desk.show_theirs" : "desk.show_bots";
+    const hide = count > 0 ? "desk.hide_theirs" : "desk.hide_bots";
+    setText(this.#reservedToggle, t(showsReserved ? hide : show));
     this.#reservedToggle.hidden = count + number === 0;
     const texts = [count && t("desk.with_colleagues", { count }), number && t("desk.with_bots", { number })];
     return showsReserved ? "" : texts.filter(Boolean).join(" ");

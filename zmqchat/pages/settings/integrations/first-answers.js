@@ -33,7 +33,18 @@ const MODES = {
   when_away: "first_answers.when_away",
   always: "first_answers.always",
 };
-const EXAM_TONES = { none: "", running: "", postponed: "bad", passed: "good", failed: "bad" };
+const EXAM_STATES = /** @type {const} */ ({
+  none: ["", "first_answers.exam_none"],
+  running: ["", "first_answers.exam_running"],
+  postponed: ["bad", "first_answers.exam_postponed"],
+  passed: ["good", "first_answers.exam_passed"],
+  failed: ["bad", "first_answers.exam_failed"],
+});
+const OBSTACLES = /** @type {const} */ ({
+  daily_limit: "first_answers.daily_limit",
+  hourly_limit: "first_answers.hourly_limit",
+  errors: "first_answers.errors",
+});
 
 /** @param {import("../cards.js").Card} card */
 export function makeFirstAnswers(card) {
@@ -49,11 +60,8 @@ export function makeFirstAnswers(card) {
   const modes = menuControl(Object.keys(MODES), (mode) => t(MODES[mode]));
   const trial = makeTrial(card);
   let isFailing = false; // the card says "Not working"
-  const element = make(
-    "section",
-    "form-stack first-answers",
-    make("h3", "", t("first_answers.title")),
-  );
+  const element = make("section", "form-stack", make("h3", "", t("first_answers.title")));
+  element.classList.add("first-answers");
   element.append(
     hint(t("first_answers.intro")),
     settingField(card, "first_answers", t("first_answers.when"), modes, { help: disclosure }),
@@ -105,11 +113,12 @@ export function makeFirstAnswers(card) {
 function* describe(status, isOn, isFailing) {
   const { exam, hasPassed, sitesWithArticles, obstacle, until, answersToday } = status;
   const { state, cause } = exam;
-  const texts = [t(`first_answers.exam_${state}`)];
+  const [tone, key] = EXAM_STATES[state];
+  const texts = [t(key)];
   if (cause && cause !== "restore_hold") texts.push(describeModelFailure(cause));
   if ((state === "running" || state === "postponed") && !hasPassed)
     texts.push(t("first_answers.until_passed"));
-  yield makeLine(EXAM_TONES[state], texts.join(" "));
+  yield makeLine(tone, texts.join(" "));
   if (obstacle === "restore_hold") yield makeLine("bad", t("invalid.restore_hold"));
   if (sitesWithArticles.length === 0) {
     yield makeLine(
@@ -123,7 +132,7 @@ function* describe(status, isOn, isFailing) {
     yield makeLine("", make("bdi", "", siteName(site)), `: ${t("first_answers.no_articles")}`);
   if (!(isOn && hasPassed) || obstacle === "restore_hold") return;
   if (obstacle)
-    yield makeLine("bad", t(`first_answers.${obstacle}`, { time: formatUpcoming(until ?? 0) }));
+    yield makeLine("bad", t(OBSTACLES[obstacle], { time: formatUpcoming(until ?? 0) }));
   else if (!isFailing) {
     const line = makeLine(
       "good",
