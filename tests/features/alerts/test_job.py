@@ -19,6 +19,7 @@ from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, api_tokens, bots, teams
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.models import DeviceTable
 from zmqchat.store.notifications import alert_preferences, looking
 
 
@@ -43,6 +44,18 @@ async def test_alert_escalates_from_the_assignee_to_the_team(db):
         assert await shop.after(479) == {}
         assert await shop.after(1) == to_team("zoe")
         assert await shop.after(3600) == {}
+
+
+@pytest.mark.parametrize("medium", ["push", "mail", "group chat", None])
+async def test_alerts_are_planned_only_while_a_case_waits_and_a_medium_exists(db, medium):
+    unused = {} if medium == "mail" else {"mail": {}, "alerts": {}}
+    unused |= {} if medium == "group chat" else {"group_chats": []}
+    async with alert_shop(db, **unused) as shop:
+        if medium != "push":
+            await shop.store.write(lambda writing: DeviceTable.delete().execute(writing.database))
+        assert not await shop.store.poll(shop.job.may_be_due)
+        await shop.write("zoe")
+        assert await shop.store.poll(shop.job.may_be_due) is (medium is not None)
 
 
 async def test_a_bot_that_takes_a_case_suspends_its_alert_while_it_repeats_that(db):

@@ -82,6 +82,7 @@ async def test_the_shared_statement_uses_the_indexes_of_its_queries(db):
             (spans.list_unindexed_spans, now_ms, 1),
             (snooze.list_due, now_ms),
             (unattended.has_waiting_cases, now_ms),
+            (unattended.has_waiting_cases_and_devices, now_ms),
         ]
         for poll in polls:
             await store.read(*poll)

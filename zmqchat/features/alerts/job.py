@@ -121,8 +121,12 @@ class Alerter:
         return self._case_count >= MANY_CASES or len(self._settings.teams.staff) >= MANY_AGENTS
 
     def _may_be_due(self, database: Database) -> bool:
-        now_ms = self._store.time.now_ms()
-        return self._case_count > 0 or unattended.has_waiting_cases(database, now_ms)
+        config, now_ms = self._settings.config, self._store.time.now_ms()
+        if self._case_count > 0:
+            return True
+        if config.mail.server or any(group_chat.enabled for group_chat in config.group_chats):
+            return unattended.has_waiting_cases(database, now_ms)
+        return unattended.has_waiting_cases_and_devices(database, now_ms)
 
     async def _is_due(self) -> bool:
         context = self._queue_context()

@@ -12,6 +12,7 @@ from zmqchat.protocol.cases import (
     CaseAction,
     ReferenceReason,
 )
+from zmqchat.store.accounts import devices
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED, first_new_time
 from zmqchat.store.cases.wait_rules import unless_ahead
@@ -80,6 +81,17 @@ def has_waiting_cases(database: Database, now_ms: int) -> bool:
 @PreparedQuery
 def _select_one_waiting(now_ms: int) -> Any:
     return ConversationTable.select(ConversationTable.id).where(_is_waiting(now_ms)).limit(1)
+
+
+def has_waiting_cases_and_devices(database: Database, now_ms: int) -> bool:
+    """Whether a case is waiting, and any device has a push subscription."""
+    return bool(_select_one_to_push(database, now_ms))
+
+
+@PreparedQuery
+def _select_one_to_push(now_ms: int) -> Any:
+    query = ConversationTable.select(ConversationTable.id).where(_is_waiting(now_ms))
+    return query.where(fn.EXISTS(devices.select_subscribed(now_ms))).limit(1)
 
 
 def fingerprint(database: Database, now_ms: int) -> object:

@@ -91,9 +91,11 @@ def list_subscribed(database: Database, now_ms: int) -> list[Device]:
     return list(map(_to_device, _select_subscribed(database, now_ms)))
 
 
-@PreparedQuery
-def _select_subscribed(now_ms: int) -> Any:
+def select_subscribed(now_ms: int) -> Any:
     return _select(_is_valid(now_ms), DeviceTable.endpoint.is_null(False))
+
+
+_select_subscribed = PreparedQuery(select_subscribed)
 
 
 def record_use(
