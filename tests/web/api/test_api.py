@@ -153,6 +153,9 @@ async def test_health_and_metrics(tmp_path: Path) -> None:
         assert 'zmqchat_mesh_dropped_total{reason="cluster"} 0.0' in text
         assert "zmqchat_commit_seconds_count" in text
         assert "zmqchat_delivery_seconds_bucket" in text
+        status = await node.services.monitor.status()
+        assert status.commit_p95
+        assert status.delivery_p95
         await client.close()
         for check in ready["checks"]:
             assert f'zmqchat_ready{{check="{check}"}} 1.0' in text

@@ -21,7 +21,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health_causes import Cause, CodedCause
 from zmqchat.store.db.prepared import PreparedQuery, update_row
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ServiceHealthTable, fetch_rows
+from zmqchat.store.models import ServiceHealthTable
 from zmqchat.tasks import Tasks
 
 SLOW_MS = 4000  # an attempt that takes longer is slow
@@ -351,14 +351,18 @@ def _select_failing() -> Any:
 
 def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:
     """Return all records, keyed by service and `Stage`."""
-    table = ServiceHealthTable
-    columns = [getattr(table, name) for name in HealthRecord._fields]
-    query = table.select(table.kind, table.item, table.stage, *columns)
     records = {}
-    for kind, item, stage, *values in fetch_rows(database, query):
+    for kind, item, stage, *values in _select_all(database):
         record = HealthRecord(*values)
         records[ServiceId(kind, item), stage] = record._replace(cause_code=record.cause_code or "")
     return records
+
+
+@PreparedQuery
+def _select_all() -> Any:
+    table = ServiceHealthTable
+    columns = [getattr(table, name) for name in HealthRecord._fields]
+    return table.select(table.kind, table.item, table.stage, *columns)
 
 
 def delete(transactions: Transactions, services: Iterable[ServiceId]) -> None:

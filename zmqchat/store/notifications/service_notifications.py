@@ -38,9 +38,8 @@ class Changes(NamedTuple):
 
 def plan(database: Database, problems: Mapping[ServiceId, str], now_ms: int) -> Changes:
     """Compare the notifications with the services that have a problem, given with their names."""
-    table, changes, notified = ServiceNotificationTable, Changes([], [], [], []), set()
-    query = table.select(table.id, table.owner, table.kind, table.item, table.resolved_at)
-    for row, owner, kind, item, resolved_at in fetch_rows(database, query):
+    changes, notified = Changes([], [], [], []), set()
+    for row, owner, kind, item, resolved_at in _select_all(database):
         service = ServiceId(kind, item)
         if resolved_at is not None and resolved_at + SAME_OUTAGE_MS <= now_ms:
             changes.expired.append(row)
@@ -58,6 +57,12 @@ def plan(database: Database, problems: Mapping[ServiceId, str], now_ms: int) -> 
             if (admin, service) not in notified
         )
     return changes
+
+
+@PreparedQuery
+def _select_all() -> Any:
+    table = ServiceNotificationTable
+    return table.select(table.id, table.owner, table.kind, table.item, table.resolved_at)
 
 
 def apply(transactions: Transactions, changes: Changes) -> None:

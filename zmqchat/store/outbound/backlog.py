@@ -1,12 +1,13 @@
 """How much is waiting, and since when: queued events, and customers without an answer."""
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import peewee
 from peewee import fn
 
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import ConversationTable, EventTable, fetch_rows
 from zmqchat.store.outbound.event_queue import is_notice
 
@@ -26,12 +27,16 @@ class QueuedGroup(NamedTuple):
 
 
 def read_queues(database: Database) -> list[QueuedGroup]:
+    return [QueuedGroup(*row) for row in _select_queues(database)]
+
+
+@PreparedQuery
+def _select_queues() -> Any:
     table = EventTable
     key = (table.receiver, table.kind, table.target)
     due_at = fn.MIN(peewee.Case(None, [(~is_notice(), table.due_at)]))
     failed_since = fn.MIN(peewee.Case(None, [((table.tries > 0) & ~is_notice(), table.at)]))
-    query = table.select(*key, fn.COUNT(table.id), due_at, failed_since)
-    return [QueuedGroup(*row) for row in fetch_rows(database, query.group_by(*key))]
+    return table.select(*key, fn.COUNT(table.id), due_at, failed_since).group_by(*key)
 
 
 def read_waiting(database: Database) -> tuple[int, int | None]:

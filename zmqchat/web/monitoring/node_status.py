@@ -131,6 +131,9 @@ class NodeMonitor:
         self._lags: collections.deque[float] = collections.deque(
             [0.0], maxlen=int(LAG_WINDOW_S / TICK_S)
         )
+        self._histograms_version: object = None  # they are collected only after a change
+        self._commits: list[float] = []
+        self._deliveries: list[float] = []
         self._samples = collections.deque([self._take_sample()], maxlen=LATENCY_WINDOW_S + 1)
 
     async def run(self) -> None:
@@ -270,13 +273,13 @@ class NodeMonitor:
         return stamp_ms - now_ms if stamp_ms > latest_plausible_ms(now_ms) else 0
 
     def _take_sample(self) -> _Sample:
-        counts = self._store.counts
+        counts, delivery = self._store.counts, self._chat.delivery
+        if (version := (counts.batches, delivery.sampled_at)) != self._histograms_version:
+            self._histograms_version = version
+            self._commits = [count for _, count in _buckets(counts.commit_seconds)]
+            self._deliveries = [count for _, count in _buckets(delivery.latency_histogram)]
         return _Sample(
-            time.monotonic(),
-            time.process_time(),
-            counts.stored,
-            [count for _, count in _buckets(counts.commit_seconds)],
-            [count for _, count in _buckets(self._chat.delivery.latency_histogram)],
+            time.monotonic(), time.process_time(), counts.stored, self._commits, self._deliveries
         )
 
     def _memory_bytes(self) -> int | None:
