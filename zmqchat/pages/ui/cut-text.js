@@ -4,13 +4,15 @@
  */
 
 import { t } from "./i18n.js";
+import { isUnfinished } from "./ime.js";
 
 const NEXT_STEPS = ["keydown", "input", "blur"];
 
-document.addEventListener("beforeinput", ({ target: field, data, isComposing }) => {
+document.addEventListener("beforeinput", (event) => {
+  const { target: field, data } = event;
   if (!(field instanceof HTMLInputElement || field instanceof HTMLTextAreaElement)) return;
   const most = field.maxLength;
-  if (most < 0 || !data || isComposing) return;
+  if (most < 0 || !data || isUnfinished(event)) return;
   const selected = (field.selectionEnd ?? 0) - (field.selectionStart ?? 0);
   if (field.value.length - selected + data.replace(/[\r\n]+$/, "").length <= most) return;
   setTimeout(() => {

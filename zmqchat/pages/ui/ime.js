@@ -23,7 +23,7 @@ addEventListener("keydown", stopImeKey, true);
  * Korean has no such steps: its last syllable is the text itself, and stays in composition.
  * @param {Event} event
  */
-function isUnfinished(event) {
+export function isUnfinished(event) {
   const { isComposing, inputType, data } = /** @type {InputEvent} */ (event);
   const isStep = isComposing ?? inputType === "insertCompositionText"; // older Safari has no flag
   return isStep && !composesWords() && !/\p{sc=Hangul}/u.test(data ?? "");

@@ -4,7 +4,7 @@
  * @typedef {{question: string, expected: string | null, chosen: string | null}} Mistake
  *
  * @typedef {object} Status
- * @property {{state: keyof typeof EXAM_TONES, failed: Mistake[], cause: string}} exam
+ * @property {{state: keyof typeof EXAM_STATES, failed: Mistake[], cause: string}} exam
  * @property {boolean} hasPassed
  * @property {string[]} sitesWithArticles
  * @property {"daily_limit" | "hourly_limit" | "errors" | "restore_hold" | null} obstacle
@@ -131,8 +131,7 @@ function* describe(status, isOn, isFailing) {
   for (const site of getCards("site").filter(({ item }) => !sitesWithArticles.includes(item)))
     yield makeLine("", make("bdi", "", siteName(site)), `: ${t("first_answers.no_articles")}`);
   if (!(isOn && hasPassed) || obstacle === "restore_hold") return;
-  if (obstacle)
-    yield makeLine("bad", t(OBSTACLES[obstacle], { time: formatUpcoming(until ?? 0) }));
+  if (obstacle) yield makeLine("bad", t(OBSTACLES[obstacle], { time: formatUpcoming(until ?? 0) }));
   else if (!isFailing) {
     const line = makeLine(
       "good",
