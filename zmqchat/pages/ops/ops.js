@@ -146,7 +146,9 @@ function markStale() {
 /** A node that has lost its database cannot check the sign-in, but still responds to /livez. */
 async function explainOutage() {
   const before = loadedAt;
-  const response = await fetch("/livez", { signal: AbortSignal.timeout(STALE_MS) }).catch(() => null);
+  const probe = new AbortController();
+  setTimeout(() => probe.abort(), STALE_MS);
+  const response = await fetch("/livez", { signal: probe.signal }).catch(() => null);
   if (loadedAt !== before) return;
   outage = response?.ok ? "noDatabase" : "noNode";
   render();
