@@ -39,3 +39,15 @@ async def test_a_renewal_does_not_take_back_a_lost_lease(db):
         assert await kept.acquire_or_renew()
         assert not await lost.acquire_or_renew()
         assert (await store.read(key_values.get, "lost")).startswith("n11 ")
+
+
+async def test_a_stalled_renewal_does_not_vouch_for_an_old_lease(db):
+    now_ms = 10**12
+    async with opened(db, clock=lambda: now_ms) as store:
+        lease = leases.Lease(store, "key", "n1")
+        assert await lease.acquire_or_renew()
+        now_ms += leases.LEASE_MS
+        assert await store.write(leases.acquire, "key", "n2")
+        lease.is_renewing = True
+        lease.renewed_at -= 0.6 * leases.LEASE_MS / 1000
+        assert not await lease.acquire_or_renew()

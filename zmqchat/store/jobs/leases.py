@@ -61,7 +61,9 @@ class Lease:
         """Take the lease, or renew it when due; return False while another node holds it."""
         now = time.monotonic()
         is_due = now >= self.renewed_at + RENEW_AFTER_S
-        if is_due and not (self.is_held and (self.is_renewing or await self._renew_all(now))):
+        # If a running renewal stalls, no work may begin with the last seconds of the lease.
+        is_covered = self.is_renewing and now < self.renewed_at + LEASE_MS / 1000 / 2
+        if is_due and not (is_covered or (self.is_held and await self._renew_all(now))):
             acquired = await self._store.write(acquire, self.key, self.holder, self._watch)
             self.renewed_at = now if acquired else -math.inf
         if self.is_held:
@@ -129,5 +131,7 @@ def release(transactions: Transactions, key: str, holder: str) -> None:
     """Release a lease, so that another node can continue immediately."""
     lease = key_values.get(transactions.reader, key)
     if lease is not None and lease.startswith(f"{holder} "):
-        with transactions.write():
-            key_values.swap(transactions.database, key, lease, FREE)
+        with transactions.write():  # a shared renewal may have changed its time since
+            _update_held.execute(
+                transactions.database, ([key], f"{holder} ", len(holder) + 1, FREE)
+            )
