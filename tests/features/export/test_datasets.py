@@ -51,6 +51,7 @@ OMITTED = {
         "was_promised_until",
         "typed_at",
         "person_asked_at",
+        *("is_for_person", "person_answered_at", "bot", "bot_until"),  # an import derives the turn
         "imported_seq",
     },
     "customer-details": {"changed_at"},
