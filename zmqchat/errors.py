@@ -6,6 +6,10 @@ Mesh frames that raise `BadFrame` are dropped and counted by reason.
 
 import enum
 
+# About an SQLite file. They are here because commands that load no database library need them.
+REPLACED = "was replaced, moved or deleted"
+REPLACED_ADVICE = 'see "The SQLite file was replaced" in docs/operators/troubleshooting.md'
+
 
 class ErrorCode(enum.StrEnum):
     """Why a request was rejected. Members are (code, HTTP status, is retryable, text).

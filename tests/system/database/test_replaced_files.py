@@ -16,7 +16,7 @@ from tests.support.commands import run_command
 from tests.support.processes import PATIENCE_S, wait_until
 from tests.support.template_database import copy_template
 from zmqchat.client import Client, Name
-from zmqchat.store.db.dialects.sqlite_rescue import REPLACED
+from zmqchat.errors import REPLACED
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -10,7 +10,7 @@ from urllib.parse import quote
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.image import is_in_image
 from zmqchat.config.one_machine import GUIDE
-from zmqchat.store.db.dialects import sqlite_rescue
+from zmqchat.errors import REPLACED, REPLACED_ADVICE
 from zmqchat.web.monitoring import advice as remedies
 from zmqchat.web.monitoring.advice import Advice
 
@@ -186,7 +186,7 @@ REPLACED_FILE = Entry(
     "leave the nodes running until their log says that the data was saved in a copy, rescued-….db."
     " Then stop them, move the database's own files aside, run zmqchat restore with the copy in"
     " which zmqchat verify counts the most messages, start them, and run zmqchat confirm-restore;"
-    f" {sqlite_rescue.ADVICE}",
+    f" {REPLACED_ADVICE}",
 )
 NO_NODE = Entry(
     "they cannot chat, unless only this browser has lost its connection",
@@ -337,7 +337,7 @@ def for_service(health: ServiceHealth) -> Entry:
 
 def for_database(config: Config, error: str = "") -> Entry:
     """Explain a database that cannot be used. Without ``error``, the cause is unknown."""
-    if sqlite_rescue.REPLACED in error:
+    if REPLACED in error:
         return REPLACED_FILE
     if "disk is full" in error:
         return DISK

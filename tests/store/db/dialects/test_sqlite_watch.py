@@ -16,10 +16,10 @@ import pytest
 from tests.store.stores import TempSqlite, draft, log_in, opened, send, store_draft
 from tests.support.client import until
 from tests.support.template_database import copy_template
-from zmqchat.errors import ErrorCode, StartError, StoreUnavailable
+from zmqchat.errors import REPLACED, ErrorCode, StartError, StoreUnavailable
 from zmqchat.store.db.dialects import sqlite_watch
 from zmqchat.store.db.dialects.sqlite import SqliteDialect
-from zmqchat.store.db.dialects.sqlite_rescue import REPLACED, describe_rescue_copies
+from zmqchat.store.db.dialects.sqlite_rescue import describe_rescue_copies
 from zmqchat.store.db.transactions import open_database
 
 SUFFIXES = ("", "-wal", "-shm")

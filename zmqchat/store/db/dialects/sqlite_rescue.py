@@ -11,14 +11,11 @@ import time
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
 
-from zmqchat.errors import StartError
+from zmqchat.errors import REPLACED, REPLACED_ADVICE, StartError
 from zmqchat.service_account import rights_for
 from zmqchat.store.db.dialects.sqlite_rights import connect
 
 log = logging.getLogger(__name__)
-
-REPLACED = "was replaced, moved or deleted"
-ADVICE = 'see "The SQLite file was replaced" in docs/operators/troubleshooting.md'
 
 _PREFIX = "rescued-"  # `rm zmqchat.db*` must not match a copy
 _INCOMPLETE = ".incomplete.db"
@@ -177,10 +174,10 @@ def refuse_new_database(database: Path) -> None:
         raise StartError(
             f"database {database} is missing or empty, but has a rescue copy:"
             f" {', '.join(map(str, copies))}; stop all nodes and run zmqchat restore COPY, or move"
-            f" the copies to another folder to start with an empty database; {ADVICE}"
+            f" the copies to another folder to start with an empty database; {REPLACED_ADVICE}"
         )
 
 
 def warn_of_rescue_copies(database: Path) -> None:
     for description in describe_rescue_copies(database):
-        log.warning("database file %s; %s", description, ADVICE)
+        log.warning("database file %s; %s", description, REPLACED_ADVICE)

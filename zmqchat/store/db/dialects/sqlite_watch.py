@@ -16,11 +16,9 @@ from typing import BinaryIO
 
 import peewee
 
-from zmqchat.errors import StartError
+from zmqchat.errors import REPLACED, REPLACED_ADVICE, StartError
 from zmqchat.service_account import rights_for
 from zmqchat.store.db.dialects.sqlite_rescue import (
-    ADVICE,
-    REPLACED,
     OpenFiles,
     describe_saved,
     save_rescue_copy,
@@ -126,7 +124,7 @@ class FileWatch:
                 advice = "" if is_last_attempt else "; will retry, do not stop the node yet"
                 self._report(f"{cause}; {error}{advice}")
             else:
-                self._report(f"{cause}; {describe_saved(copy)}; {ADVICE}")
+                self._report(f"{cause}; {describe_saved(copy)}; {REPLACED_ADVICE}")
                 return
             if is_last_attempt:
                 return
