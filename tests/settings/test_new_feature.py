@@ -39,6 +39,8 @@ class WeatherInstallation:
         feature = shutil.copytree(Path(__file__).with_name("weather"), package / "features/weather")
         (feature / "keys.py").rename(package / "config/sections/weather.py")
         insert_before(package / "features/installed.py", '    "search",', '    "weather",')
+        entry = '    "weather": Entry("they get no forecast", "look outside"),'
+        insert_before(package / "web/monitoring/problem_entries.py", '    "mail": _in_set', entry)
         schema = package / "config/schema.py"
         insert_before(
             schema, "class Config(", "from zmqchat.config.sections import weather as keys"

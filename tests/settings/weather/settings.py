@@ -50,6 +50,4 @@ def list_services(merged):
         return f"no forecast for {card.config.city}"
 
     if card.config.url:
-        yield Service(
-            ServiceId("weather"), "weather", card=card, probe=probe, advice="look outside"
-        )
+        yield Service(ServiceId("weather"), "weather", card=card, probe=probe)
