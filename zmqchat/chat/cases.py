@@ -9,7 +9,6 @@ possible once the case is done, and whose turn it is, if a bot can answer.
 
 import contextlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime
 
 import msgspec
 
@@ -30,7 +29,7 @@ from zmqchat.protocol.cases import (
     Status,
     Turn,
 )
-from zmqchat.protocol.client_events import Rate, Role
+from zmqchat.protocol.client_events import Rate, Role, parse_iso_time
 from zmqchat.protocol.client_frames import (
     encode_case,
     error_frame,
@@ -279,7 +278,7 @@ class Cases:
 
     def _describe_turn(self, case: Case) -> Turn:
         now_ms, until = self._store.time.now_ms(), case.bot_until
-        until_ms = round(datetime.fromisoformat(until).timestamp() * 1000) if until else 0
+        until_ms = parse_iso_time(until) if until else 0
         bot_ms = until_ms - now_ms if turn_rules.is_working(until_ms, now_ms) else 0
         if case.status is Status.DONE:
             return Turn("done", bot_ms)

@@ -4,7 +4,6 @@ Only then does a token that it lacks count as revoked. The audit log is the evid
 is the same in all copies of a database, and each restore renews the epoch.
 """
 
-import datetime
 from collections.abc import Iterator
 
 from peewee import fn
@@ -13,6 +12,7 @@ from zmqchat.features.backup.gaps import CarryOverGap, read_gaps
 from zmqchat.features.backup.manifest import Manifest
 from zmqchat.features.backup.salvage import read_rows
 from zmqchat.features.backup.table_copy import Row, RowReader
+from zmqchat.protocol.client_events import parse_iso_time
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.jobs import restore_hold
@@ -73,7 +73,7 @@ def _find_last_change(copy: Database, manifest: Manifest) -> int:
     last_ms: int = max(one.model.select(fn.MAX(one)).scalar(copy) or 0 for one in columns)
     if manifest.is_plain:
         return last_ms
-    made_ms = round(datetime.datetime.fromisoformat(manifest.made_at).timestamp() * 1000)
+    made_ms = parse_iso_time(manifest.made_at)
     return min(last_ms or made_ms, made_ms)
 
 

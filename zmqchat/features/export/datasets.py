@@ -1,6 +1,5 @@
 """The core's datasets in the full export, and the queries that read a dataset."""
 
-import datetime
 from collections.abc import Iterable
 from typing import Any
 
@@ -8,7 +7,7 @@ import msgspec
 from msgspec.json import decode
 from peewee import fn
 
-from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.client_events import iso_time, parse_iso_time
 from zmqchat.protocol.customer_profile import Details, Edits, list_addresses
 from zmqchat.store import models
 from zmqchat.store.cases import wait_marks
@@ -55,14 +54,10 @@ def _add_counted_since(database: Database, records: Iterable[Record]) -> None:
     waits = list(records)
     clock = WaitClock(wait_marks.read(database, {str(wait["conversation"]) for wait in waits}))
     for wait in waits:
-        since = _parse_time(wait["since"])
-        start = clock.start(str(wait["conversation"]), since, _parse_time(wait["endedAt"]))
+        since = parse_iso_time(str(wait["since"]))
+        start = clock.start(str(wait["conversation"]), since, parse_iso_time(str(wait["endedAt"])))
         if start != since:
             wait["countedSince"] = iso_time(start)
-
-
-def _parse_time(value: object) -> int:
-    return round(datetime.datetime.fromisoformat(str(value)).timestamp() * 1000)
 
 
 FILES = Dataset(

@@ -4,7 +4,6 @@ import collections
 import hashlib
 import re
 from collections.abc import Collection, Sequence
-from datetime import datetime
 from typing import Any
 
 import peewee
@@ -13,7 +12,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
-from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.client_events import iso_time, parse_iso_time
 from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.topics import (
@@ -144,7 +143,7 @@ def _continue_after(query: Any, time: tuple[Any, int], key: tuple[Any, object]) 
 
 def _wake_cursor(head: ConversationHead) -> str:
     until = head.case.snoozed_until
-    wakes_at = round(datetime.fromisoformat(until).timestamp() * 1000) if until else _NEVER_MS
+    wakes_at = parse_iso_time(until) if until else _NEVER_MS
     return f"w{wakes_at}-{head.conversation}"
 
 

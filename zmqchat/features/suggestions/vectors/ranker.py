@@ -4,7 +4,6 @@ import asyncio
 import re
 import time
 from collections.abc import Sequence
-from datetime import datetime
 
 import numpy as np
 
@@ -25,6 +24,7 @@ from zmqchat.features.suggestions.vectors.scoring import (
     pack,
     unit,
 )
+from zmqchat.protocol.client_events import parse_iso_time
 from zmqchat.store.database import Store
 from zmqchat.store.db.visibility import Viewer
 
@@ -204,5 +204,5 @@ async def embed_reply(embedder: Embedder, reply: Reply) -> ReplyVectors:
     texts = await embedder.embed([f"{titles[tag]}. {fixed_text(reply.texts[tag])}" for tag in tags])
     texts += TITLE_WEIGHT * await embedder.embed(list(titles.values()))
     questions = await embedder.embed([essence(one) or one for one in reply.questions])
-    times = (round(datetime.fromisoformat(at).timestamp() * 1000) for at in reply.updated.values())
+    times = map(parse_iso_time, reply.updated.values())
     return ReplyVectors(unit(texts.sum(axis=0)), pack(questions), max(times, default=0))
