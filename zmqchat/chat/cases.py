@@ -346,19 +346,19 @@ class Cases:
             self.publish(user, *change)
 
     def _notify_customer(self, frame: ChatFrame) -> None:
+        connected = self._hub.sessions_by_user(frame.conversation)
+        sessions = [session for session in connected if session.v1 and not session.is_agent]
         try:
             data = _decode(frame.body).data
-        except msgspec.DecodeError:  # sent by a node running a newer release
+            for session in sessions:
+                self.send_turn(session, data.case)
+        except msgspec.DecodeError, ValueError:  # an unknown format, such as a newer release's
             return
         entry = data.entry
-        for session in self._hub.sessions_by_user(frame.conversation):
-            if session.v1 and not session.is_agent:
-                self.send_turn(session, data.case)
         if data.case.status is Status.DONE and (not entry or entry.reason == ClosingReason.THANKS):
             # The page hid the rating form when the customer said thanks, so offer it again.
-            for session in self._hub.sessions_by_user(frame.conversation):
-                if session.v1 and not session.is_agent:
-                    self.offer_rating(session)
+            for session in sessions:
+                self.offer_rating(session)
             return
         if entry is None or (entry.kind == NOTE and entry.reason != ArticleReason.HELPED):
             return

@@ -8,7 +8,10 @@ from tests.support.client import eventually
 from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
 from tests.web.world import world
+from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.client_frames import encode_case
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 
 CASE = "/api/conversations/carl/case"
 ENTRIES = "/api/conversations/carl/entries"
@@ -111,3 +114,20 @@ async def test_the_customer_learns_whose_turn_it_is(tmp_path, db):
         await expect(carl, "person", False)
         poll = await shop.call("/api/conversations/carl/poll", {}, "carl")
         assert poll["turn"] == {"topic": "person", "botMs": 0}
+
+
+async def test_a_peers_case_with_an_unreadable_time_changes_no_turn(tmp_path, db):
+    async with bot_shop(tmp_path, db) as shop:
+        carl = await connected(shop.url, shop.people["carl"])
+        for version, is_for_person, until in ((1, False, "soon"), (2, True, "")):
+            case = Case(
+                Status.OPEN, None, None, version, 0, for_person=is_for_person, bot_until=until
+            )
+            body = encode_case("carl", case, None)
+            frame = ChatFrame(ChatKind.CASE, Audience.DESK, "carl", version, body)
+            shop.node.services.chat.cases.on_chat(frame)
+
+        async def read():
+            return [event["data"]["topic"] for event in carl.of(Key.TURN)]
+
+        await eventually(read, ["person"])
