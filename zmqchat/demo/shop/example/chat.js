@@ -8,7 +8,6 @@ const chat = new Client({ url: "https://chat.example.com", site: "shop", getToke
 // An error's `message` is for developers, so customers get a text for its `code`.
 const ERRORS = {
   disabled: "You can no longer use this chat.",
-  no_user: "The chat is still connecting.",
   empty_message: "Write a message first.",
   erased: "This conversation was deleted.",
   file_too_large: "This file is too large.",
@@ -92,7 +91,7 @@ function render(state) {
   $("sign-in").hidden = isClosed || !state.user || isSignedIn;
   $("sign-out").hidden = !state.user || !isSignedIn;
   $("restart").hidden = !isClosed;
-  $("composer").hidden = isClosed;
+  $("composer").hidden = !state.user; // until then, `send` throws
   $("greeting").hidden = !state.isLoaded || messages.length + unsent.length > 0;
   $("older").hidden = !state.hasOlder;
   $("topic").hidden = teams.length === 0;
