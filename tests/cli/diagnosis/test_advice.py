@@ -25,7 +25,7 @@ def test_a_container_is_given_no_command_of_a_host(monkeypatch):
     monkeypatch.setenv(IMAGE_VARIABLE, "1")
     remedies = [one for one in vars(advice).values() if isinstance(one, advice.Advice)]
     entries = [*problem_entries.CLUSTER.values(), *problem_entries.SERVICES.values()]
-    remedies += [one.advice for one in (*entries, problem_entries.NO_NODE)]
+    remedies += [one.advice for one in entries]
     remedies += problem_entries.ADVICE_BY_REASON.values()
     assert [one for one in remedies if HOST_ONLY.search(one.format("n1"))] == []
 

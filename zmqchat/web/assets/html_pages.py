@@ -143,7 +143,7 @@ async def render_page(
         time_zones=_time_zones_text() if page == "settings" else "",
         desk=services.config.support.account,
         nodes=" ".join(origins.urls_for(handler.request, services.cluster.peers.all_urls())),
-        outages=json.dumps(problem_entries.list_outages(services.config)) if page == "ops" else "",
+        outages=json.dumps(problem_entries.OUTAGES) if page == "ops" else "",
         auth="open" if services.access.sign_ins is None else "accounts",
         identity=services.config.auth.identity,
         returns="yes" if _is_returning_visitor(handler) else "no",

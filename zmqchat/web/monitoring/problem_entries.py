@@ -188,14 +188,22 @@ REPLACED_FILE = Entry(
     " which zmqchat verify counts the most messages, start them, and run zmqchat confirm-restore;"
     f" {REPLACED_ADVICE}",
 )
-NO_NODE = Entry(
-    "they cannot chat, unless only this browser has lost its connection",
-    Advice(
-        "check this browser's network. Then run zmqchat status on the server, and start each node"
-        " that is down: systemctl start zmqchat@NAME, or without systemd: zmqchat up",
-        "check this browser's network. Then start the nodes' containers, and read their logs",
-    ),
-)
+# For the cluster page, when no node can send it a status. Its HTML has them, and is served without
+# a sign-in, so they must not reveal the database or the platform.
+OUTAGES = {
+    "noNode": {
+        "impact": "they cannot chat, unless only this browser has lost its connection",
+        "advice": "check this browser's network. Then run zmqchat status on the server, and start"
+        " each node that is down: systemctl start zmqchat@NAME, or without systemd: zmqchat up."
+        " With containers, start them, and read their logs",
+    },
+    "noDatabase": {
+        "impact": _NO_DATABASE,
+        "advice": "leave the nodes running. With a database server, start it if it is down, and"
+        " check the network to it. With SQLite, check that the file is in its place, writable, and"
+        " on a disk with free space. To see the cause, run on the node's machine: zmqchat doctor",
+    },
+}
 
 # By `ServiceKind`, or by the kind that a feature adds.
 SERVICES = {
@@ -345,9 +353,3 @@ def for_database(config: Config, error: str = "") -> Entry:
     if sqlite_path(config.database) is not None:
         entry = entry._replace(advice=remedies.CHECK_SQLITE_FILE)
     return entry._replace(advice=remedies.for_node_database(error) or entry.advice)
-
-
-def list_outages(config: Config) -> dict[str, dict[str, str]]:
-    """Return the entries that the cluster page needs when no node can send it a status."""
-    entries = {"noNode": NO_NODE, "noDatabase": for_database(config)}
-    return {name: {"impact": one.impact, "advice": one.advise()} for name, one in entries.items()}
