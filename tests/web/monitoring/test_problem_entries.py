@@ -12,9 +12,14 @@ from zmqchat.i18n.catalogues import read_catalogue
 from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.settings.services import Service
 from zmqchat.store.db.health import HealthRecord, ServiceId, ServiceKind
-from zmqchat.web.monitoring.cluster_status import ProblemKind, find_problems
+from zmqchat.web.monitoring.cluster_status import (
+    ProblemKind,
+    find_problems,
+)
 from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
 from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES
+
+BASE_URL = "https://chat.example"
 
 
 def test_every_kind_of_problem_has_an_entry():
@@ -46,6 +51,6 @@ def test_the_status_and_the_alert_share_an_entry(name, code, advice, link):
     assert ("1,200 queued" in problem.text) is (code == "sending_limit")
     assessed = Assessed(Service(ServiceId("mail"), name), health, HealthRecord())
     for language in ("en", "de"):
-        mail = str(ProblemNotice([assessed], [], StaffTranslator(language)).as_mail(""))
+        mail = str(ProblemNotice([assessed], [], StaffTranslator(language)).as_mail(BASE_URL))
         assert problem.impact in mail
-        assert problem.advice in mail
+        assert f"{problem.advice} (in the browser: {BASE_URL}{link})" in mail

@@ -17,6 +17,7 @@ from zmqchat.web.monitoring.health_report import (
     MEMBERS_NAME,
     Assessed,
 )
+from zmqchat.web.monitoring.problem_entries import Entry
 
 PATH = "/settings/channels"  # it lists all problems
 # These keep a message within the limits of group chats and push services.
@@ -46,7 +47,16 @@ class _NoticeItem(NamedTuple):
     title: str
     cause: str  # may quote an outside service
     remedy: str  # short, and translated
-    entry: str = ""  # the impact and the complete advice, in English
+    entry: Entry | None = None  # with the complete advice, in English
+    subject: str = ""  # that the advice names
+
+    def quote(self, base_url: str) -> MailQuote:
+        text = f"{self.cause}\n{self.remedy}".strip()
+        if entry := self.entry:
+            link = entry.link and base_url + entry.link
+            advice = problem_entries.with_link(entry.advise(self.subject), link)
+            text += f"\n\nFor customers: {entry.impact}.\nWhat to do: {advice}"
+        return MailQuote(self.title, text)
 
 
 class ProblemNotice:
@@ -71,20 +81,17 @@ class ProblemNotice:
 
     def _describe(self, problem: Assessed) -> _NoticeItem:
         entry = problem_entries.for_service(problem.health)
-        advice = problem_entries.with_link(entry.advise(problem.health.item), entry.link)
         return _NoticeItem(
             self._translate(name_problem(problem)),
             without_links(problem.health.describe()),
             self.t(entry.short),
-            f"For customers: {entry.impact}.\nWhat to do: {advice}",
+            entry,
+            problem.health.item,
         )
 
     def as_mail(self, base_url: str) -> MailContent:
         t, links = self.t, MailLinks(base_url + PATH)
-        quotes = [
-            MailQuote(one.title, f"{one.cause}\n{one.remedy}\n\n{one.entry}".strip())
-            for one in self._items
-        ]
+        quotes = [one.quote(base_url) for one in self._items]
         button, note = t("problem.open"), t("problem.note")
         return MailContent(self._subject, self._intro, quotes, button, note, links)
 
