@@ -17,7 +17,7 @@ from zmqchat.web.monitoring.cluster_status import (
     find_problems,
 )
 from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
-from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES
+from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES, for_service
 
 BASE_URL = "https://chat.example"
 
@@ -54,3 +54,11 @@ def test_the_status_and_the_alert_share_an_entry(name, code, advice, link):
         mail = str(ProblemNotice([assessed], [], StaffTranslator(language)).as_mail(BASE_URL))
         assert problem.impact in mail
         assert f"{problem.advice} (in the browser: {BASE_URL}{link})" in mail
+
+
+@pytest.mark.parametrize("state", ["slow", "behind"])
+@pytest.mark.parametrize("code", ["sign_in_refused", "sending_limit"])
+def test_a_failure_that_is_over_selects_no_advice(state, code):
+    """A service's health names its last failure, however long ago that was."""
+    health = ServiceHealth("mail", "", "mail", state, True, cause_code=code, reason=code)
+    assert for_service(health) == SERVICES["mail"]

@@ -338,8 +338,8 @@ def for_service(health: ServiceHealth) -> Entry:
         entry = DAILY_BACKUP
     elif health.kind == "mail" and health.name != "mail":  # a mailbox's own server
         entry = entry._replace(link=SERVICES["mailbox"].link)
-    changes = _BY_CAUSE.get(health.cause_code or health.reason, {})
-    entry = entry._replace(**changes)
+    if health.state == "failing":  # otherwise the cause is that of a failure that is over
+        entry = entry._replace(**_BY_CAUSE.get(health.cause_code or health.reason, {}))
     return entry._replace(link=entry.link.format(item=quote(health.item, safe="")))
 
 
