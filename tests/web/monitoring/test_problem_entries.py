@@ -4,6 +4,7 @@ import msgspec
 import pytest
 
 from tests.support.node_statuses import HEALTHY
+from zmqchat.config import Config
 from zmqchat.config.feature_modules import find_declared
 from zmqchat.features.alerts.problems.notice import ProblemNotice
 from zmqchat.features.assist.settings import HEALTH_KIND as ASSIST
@@ -13,8 +14,12 @@ from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.settings.services import Service
 from zmqchat.store.db.health import HealthRecord, ServiceId, ServiceKind
 from zmqchat.web.monitoring.cluster_status import (
+    ClusterProblem,
+    ClusterStatus,
+    NodeReport,
     ProblemKind,
     find_problems,
+    with_entries,
 )
 from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
 from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES, for_service
@@ -62,3 +67,13 @@ def test_a_failure_that_is_over_selects_no_advice(state, code):
     """A service's health names its last failure, however long ago that was."""
     health = ServiceHealth("mail", "", "mail", state, True, cause_code=code, reason=code)
     assert for_service(health) == SERVICES["mail"]
+
+
+def test_a_command_with_a_wrong_password_is_not_treated_as_a_node():
+    error = "Access denied for user 'chat' (1045)"
+    config = Config(nodes=[], database="mysql://chat@db.example/chat")
+    problems = [ClusterProblem(ProblemKind.DATABASE, one, error, error) for one in ("status", "n1")]
+    cluster = ClusterStatus("c", config.database, problems, [NodeReport("n1", "", "", HEALTHY)])
+    of_command, of_node = with_entries(config, cluster).problems
+    assert "correct the password in ZMQCHAT_DB_PASSWORD" in of_command.advice
+    assert "restart n1" in of_node.advice

@@ -175,7 +175,8 @@ def with_entries(config: Config, cluster: ClusterStatus) -> ClusterStatus:
 
     def find_entry(problem: ClusterProblem) -> Entry:
         if problem.kind is ProblemKind.DATABASE:
-            return problem_entries.for_database(config, problem.detail)
+            is_node = problem.subject in names
+            return problem_entries.for_database(config, problem.detail, is_node=is_node)
         entry = problem_entries.CLUSTER[problem.kind]
         advice = problem_entries.ADVICE_BY_REASON.get(problem.reason or "", entry.advice)
         is_silent = problem.kind is ProblemKind.NOT_RESPONDING and problem.subject in names

@@ -343,8 +343,8 @@ def for_service(health: ServiceHealth) -> Entry:
     return entry._replace(link=entry.link.format(item=quote(health.item, safe="")))
 
 
-def for_database(config: Config, error: str = "") -> Entry:
-    """Explain a database that cannot be used. Without ``error``, the cause is unknown."""
+def for_database(config: Config, error: str, *, is_node: bool) -> Entry:
+    """Explain a database that a running node, or else the command itself, cannot use."""
     if REPLACED in error:
         return REPLACED_FILE
     if "disk is full" in error:
@@ -352,4 +352,6 @@ def for_database(config: Config, error: str = "") -> Entry:
     entry = CLUSTER["database"]
     if sqlite_path(config.database) is not None:
         entry = entry._replace(advice=remedies.CHECK_SQLITE_FILE)
+    elif not is_node:
+        return entry._replace(advice=remedies.for_database_server(error))
     return entry._replace(advice=remedies.for_node_database(error) or entry.advice)
