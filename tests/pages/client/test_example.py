@@ -224,7 +224,7 @@ def test_erasure_and_blocking(start, windows):
     chat.shows()
     assert erased not in chat.page.evaluate("JSON.stringify([localStorage, sessionStorage])")
 
-    chat.page.route("**/api/**", lambda route: None)  # holds the requests
+    chat.page.route("**/api/**", lambda _route: None)  # holds the requests
     chat.click("Start again")
     chat.reads("#status", "Connecting")
     assert chat.find("#composer").is_hidden(), "without a user, the client refuses a message"
