@@ -159,7 +159,7 @@ def test_an_alias_that_hides_its_own_mail_can_be_turned_on(windows, mail_servers
     check = {"kind": "sender_check", "item": item, "name": f"sender check {item}"}
     body = page.request.get(f"{staff.urls[0]}/api/services").json()
     body["data"].append(check | {"state": "failing", "isProblem": True})
-    page.route("**/api/services", lambda route: route.fulfill(json=body))
+    page.route("**/api/services*", lambda route: route.fulfill(json=body))
     go_to(page, "Channels")
     expect(page.locator("#service-problems")).to_contain_text("None of its recent e-mails")
     page.get_by_role("link", name=f"Sender check of the mailbox {item}").click()

@@ -22,8 +22,10 @@ from zmqchat.cli.diagnosis.checks import Verdict, check_database
 from zmqchat.cli.diagnosis.ops import fetch_status
 from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.config import Alerts, GroupChatConfig, Limits, Mail, Tls, Webhook
+from zmqchat.config.image import IMAGE_VARIABLE
 from zmqchat.config.sections.sso import SsoConfig
 from zmqchat.features.alerts.problems.notice import ProblemNotice
+from zmqchat.i18n.catalogues import read_catalogue
 from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.accounts import devices
@@ -312,3 +314,17 @@ async def test_probes_continue_after_the_clock_was_set_back(tmp_path, refusing):
         (assessed,) = (await services.monitor.health.read()).services
         later_ms = services.clock.now_ms() + health_monitor.PROBE_INTERVAL_MS
         assert health_monitor.is_probe_due(assessed, later_ms)
+
+
+@pytest.mark.parametrize(
+    ("in_image", "command"), [("", "zmqchat server backup"), ("1", "docker compose logs backup")]
+)
+async def test_the_settings_get_the_remedy_of_the_entry(tmp_path, monkeypatch, in_image, command):
+    async with admin_node(tmp_path) as admin:
+        monkeypatch.setenv(IMAGE_VARIABLE, in_image)
+        await admin.store.write(backup_health.record, backup_health.LOCAL, None)
+        await admin.store.write(backup_health.record, backup_health.OFFSITE, "access denied")
+        working, failing = await get(admin, "/api/services?language=de")
+    assert working["remedy"] == ""
+    assert failing["remedy"].endswith(command)
+    assert failing["remedy"] in read_catalogue("de", "server").values()

@@ -15,11 +15,12 @@
  * @property {"sign_in_refused" | "sending_limit" | "refused" | null} [causeCode]
  * @property {number | null} responseSeconds
  * @property {number} queueAgeSeconds
+ * @property {string} [remedy] translated; for a problem that no page can solve
  */
 
 import { formCard, link, panel } from "../shell/forms/parts.js";
 import { make, setText } from "../ui/dom.js";
-import { t } from "../ui/i18n.js";
+import { currentLanguage, t } from "../ui/i18n.js";
 import { recordText, showsText } from "../ui/unchanged.js";
 import { poll } from "../shell/forms/api.js";
 import { formatDuration, formatTimeAgo } from "../shell/forms/formats.js";
@@ -42,8 +43,6 @@ const KINDS = {
   moved_files: ["health.file_store", "/settings/data"],
   backup: ["health.backup", "/settings/data"],
 };
-/** @type {Record<string, import("../ui/i18n.js").Key>} for problems that no page can solve */
-const REMEDIES = { disk: "health.disk_remedy", backup: "health.backup_remedy" };
 /** @type {Record<string, string>} */
 const TONES = { working: "good", slow: "bad", behind: "bad", failing: "bad" };
 
@@ -58,7 +57,7 @@ let load;
 export function watchHealth(listener) {
   listeners.push(listener);
   if (latest) listener(latest);
-  load ??= poll("/api/services", (data) => {
+  load ??= poll(`/api/services?language=${currentLanguage()}`, (data) => {
     latest = data;
     for (const update of listeners) update(data);
   });
@@ -128,7 +127,7 @@ function keepListing(container, list, isListed, makeName) {
     const lines = services.filter(isListed).map((service) => {
       const name = make("strong", "", makeName(service));
       const line = make("p", "state-line health", name, " · ", describeState(service));
-      if (service.state !== "working" && service.kind in REMEDIES) line.append(" · ", describeRemedy(service));
+      if (service.remedy) line.append(" · ", service.remedy);
       line.dataset["tone"] = TONES[service.state] ?? "";
       return line;
     });
@@ -139,11 +138,6 @@ function keepListing(container, list, isListed, makeName) {
       recordText(list);
     }
   });
-}
-
-/** @param {ServiceHealth} service */
-function describeRemedy({ kind, item }) {
-  return t(kind === "backup" && item === "files" ? "health.backup_files_remedy" : REMEDIES[kind]);
 }
 
 /** @param {ServiceHealth} service */
