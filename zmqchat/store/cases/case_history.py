@@ -6,7 +6,6 @@ from msgspec.structs import replace
 from peewee import JOIN, fn
 
 from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, CaseAction, RequeueReason, SnoozeReason
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import topics, wait_marks, wait_rules
@@ -22,6 +21,7 @@ from zmqchat.store.cases.message_times import follows_entry, is_after
 from zmqchat.store.cases.thanks import is_question, is_thanks
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, reading_once
+from zmqchat.store.db.rows import is_bot_account
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -39,7 +39,7 @@ LOST_STATES = (DeliveryState.FAILED, DeliveryState.UNKNOWN)  # such an answer do
 
 ANSWERS_NOTHING = -1  # the ``after_seq`` of a scheduled notice
 
-_IS_BOT = UserTable.is_bot | (UserTable.role == Role.BOT)
+_IS_BOT = is_bot_account()
 
 
 class _RecentMessage(NamedTuple):

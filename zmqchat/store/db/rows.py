@@ -145,10 +145,15 @@ def _qualified_column(name: str) -> str:
     return {"conversation": "c.customer", "is_by_bot": _IS_BY_BOT_SQL}.get(name, f"m.{name}")
 
 
+def is_bot_account(user: Any = UserTable) -> Any:
+    """Match a bot's row among the accounts; ``user`` may be an alias of their table."""
+    return user.is_bot | (user.role == Role.BOT.value)
+
+
 def is_bot(name: Any) -> Any:
     """Match the name of a bot's account. With EXISTS, MariaDB could scan all accounts."""
     user = UserTable.alias("bot_user")
-    found = user.select(user.is_bot | (user.role == Role.BOT.value)).where(user.name == name)
+    found = user.select(is_bot_account(user)).where(user.name == name)
     return fn.COALESCE(found, 0) > 0
 
 

@@ -4,9 +4,9 @@ from collections.abc import Collection
 
 from peewee import JOIN, fn
 
-from zmqchat.protocol.client_events import Role
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.rows import is_bot_account
 from zmqchat.store.models import ConversationTable, MessageTable, UserTable
 
 
@@ -14,12 +14,12 @@ def has_person_answered(
     database: Database, customer: str, among_seqs: Collection[int] | None = None
 ) -> bool:
     """Whether an agent, not a bot, has written to a customer, whether or not it has arrived."""
-    message, is_bot = MessageTable, UserTable.is_bot | (UserTable.role == Role.BOT)
+    message = MessageTable
     query = message.select(message.id).join(ConversationTable)
     query = query.join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == message.author).where(
         ConversationTable.customer == customer,
         message.author.not_in([customer, SYSTEM_AUTHOR.account]),
-        fn.COALESCE(is_bot, 0) == 0,
+        fn.COALESCE(is_bot_account(), 0) == 0,
     )
     if among_seqs is None:  # nobody has read each conversation that got a notice to many
         query = query.where(~message.is_agent_notice)

@@ -10,12 +10,12 @@ from typing import Any, Protocol
 
 from peewee import fn
 
-from zmqchat.protocol.client_events import Role
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerRestored
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.rows import is_bot_account
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import scheduled, scheduled_answers
 from zmqchat.store.messages.scheduled import DueMessage
@@ -92,6 +92,5 @@ def _take_next(database: Database, now_ms: int) -> tuple[str, str, bool] | None:
 def _is_by_agent() -> Any:
     """Match people's answers and letters, except those that wait for their release anyway."""
     table = ScheduledMessageTable
-    is_bot = UserTable.is_bot | (UserTable.role == Role.BOT)
-    bots = UserTable.select(UserTable.id).where(UserTable.name == table.author, is_bot)
+    bots = UserTable.select(UserTable.id).where(UserTable.name == table.author, is_bot_account())
     return table.agent.is_null(False) & ~table.is_held & ~fn.EXISTS(bots)

@@ -14,7 +14,7 @@ from peewee import JOIN, fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.channels import ReplyRoute
-from zmqchat.protocol.client_events import Message, Role
+from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.protocol.webhooks import EventKind
@@ -28,7 +28,7 @@ from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.queue import MessageJob
 from zmqchat.store.db.records import Draft
-from zmqchat.store.db.rows import MessageRow
+from zmqchat.store.db.rows import MessageRow, is_bot_account
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import leases
@@ -208,8 +208,7 @@ def read(database: Database, customer: str, messages: Mapping[int, Message]) -> 
     seqs, author = [message.seq for message in messages.values()], MessageTable.author
     found = routes.find_for_answers(database, customer, seqs)
     attempts = delivery_states.find_next_attempts(database, customer, get_kind(customer), seqs)
-    is_by_system = author == SYSTEM_AUTHOR.account
-    is_automatic = is_by_system | UserTable.is_bot | (UserTable.role == Role.BOT)
+    is_automatic = (author == SYSTEM_AUTHOR.account) | is_bot_account()
     columns = (MessageTable.seq, is_automatic, EventTable.target, MessageTable.is_agent_notice)
     query = (
         EventTable.select(EventTable.id, *columns)
