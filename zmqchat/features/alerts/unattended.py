@@ -121,16 +121,7 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
         return []
     last_actions, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
-    for (
-        row,
-        customer,
-        team,
-        assignee,
-        waiting_since,
-        last_message_ms,
-        resumed_ms,
-        bot_until,
-    ) in rows:
+    for row, customer, team, assignee, waiting_since, last_ms, resumed_ms, bot_until in rows:
         since, taken_by, seen_seq = last_actions.get(row, (waiting_since, None, None))
         since = unless_ahead(since, now_ms, waiting_since)
         if taken_by is not None and taken_by == assignee:
@@ -140,7 +131,7 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
                 continue
         if (since := max(since, unless_ahead(resumed_ms or 0, now_ms, 0))) < now_ms - MAX_AGE_MS:
             continue
-        times = (waiting_since, unless_ahead(last_message_ms or 0, now_ms, 0), since)
+        times = (waiting_since, unless_ahead(last_ms or 0, now_ms, 0), since)
         triggered = steps.get((row, since), {})
         cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered, bot_until))
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
