@@ -55,6 +55,8 @@ def test_admin_monitors_the_cluster(windows, start_cluster):
     expect(page.get_by_role("button", name="Stop: n2")).to_be_visible()
     expect(page.locator("#sessions")).not_to_contain_text("n1")
     expect(page.locator("#stale")).to_be_empty()
+    page.route("**/api/cluster", lambda route: route.abort())  # as if the database were gone too
+    expect(page.locator("#outage")).to_contain_text("lost its database")
     staff.cluster.kill("n2")
     expect(page.locator("#outage")).to_contain_text(re.compile("No node responds.*zmqchat status"))
     expect(page.get_by_text("The figures below are old. Last update:")).to_be_visible()

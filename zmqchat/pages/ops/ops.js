@@ -46,6 +46,7 @@ const ROLE_KEYS = Object.freeze({
   bot: "team.bot",
 });
 
+const nodeUrls = metaContent("zmqchat-nodes").split(" ").filter(Boolean);
 const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
 const otherNodesNotice = byId("elsewhere", HTMLElement);
@@ -80,7 +81,7 @@ const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 renewalWatchers.push((token) => credentials.setBearerToken(token));
 activateAppHeader(account);
-const cluster = new ClusterApi(credentials, metaContent("zmqchat-nodes").split(" ").filter(Boolean));
+const cluster = new ClusterApi(credentials, nodeUrls);
 if (account.role === "admin") await start();
 else {
   clearTimeout(staleTimer);
@@ -148,9 +149,12 @@ async function explainOutage() {
   const before = loadedAt;
   const probe = new AbortController();
   setTimeout(() => probe.abort(), STALE_MS);
-  const response = await fetch("/livez", { signal: probe.signal }).catch(() => null);
+  const urls = new Set([location.origin, ...nodeUrls].map((url) => new URL("/livez", url).href));
+  const responses = await Promise.all(
+    [...urls].map((url) => fetch(url, { signal: probe.signal }).catch(() => null)),
+  );
   if (loadedAt !== before) return;
-  outage = response?.ok ? "noDatabase" : "noNode";
+  outage = responses.some((response) => response?.ok) ? "noDatabase" : "noNode";
   render();
 }
 
