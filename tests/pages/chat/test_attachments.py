@@ -394,3 +394,14 @@ def test_the_desk_sends_any_file_but_a_program(windows: Windows, urls: list[str]
         customer.log.get_by_role("button", name="Save logo.svg").click()
     assert saved.value.suggested_filename == "logo.svg"
     assert Path(saved.value.path()).read_bytes() == drawing["buffer"]
+
+
+def test_a_sent_file_shows_the_name_that_the_node_gave_it(windows: Windows, urls: list[str]):
+    """Only the node sees that a file without a type is a text."""
+    customer = enter(windows, urls, "Nadia")
+    choose(customer, {"name": "setup.cfg", "mimeType": "application/octet-stream", "buffer": b"a"})
+    send(customer)
+    expect(customer.page.locator(".attachment .name")).to_have_text("setup.cfg.txt")
+    with customer.page.expect_download() as saved:
+        customer.page.locator(".attachment").get_by_role("button").click()
+    assert saved.value.suggested_filename == "setup.cfg.txt"

@@ -133,13 +133,8 @@ function showProgress(progress, { file, fraction }) {
 /** @param {Attachment} attachment */
 function makeCard({ file, load }) {
   const errorLabel = make("span", "problem");
-  const labels = make(
-    "span",
-    "names",
-    make("bdi", "name", file.name),
-    make("span", "size"),
-    errorLabel,
-  );
+  const name = make("bdi", "name", file.name);
+  const labels = make("span", "names", name, make("span", "size"), errorLabel);
   const button = make("button", "quiet", icon("save"));
   button.type = "button";
   button.hidden = load === null;
@@ -148,7 +143,7 @@ function makeCard({ file, load }) {
     button.setAttribute("aria-busy", "true");
     setText(errorLabel, "");
     try {
-      saveBlob(await load(), file.name);
+      saveBlob(await load(), name.textContent);
     } catch (error) {
       if (isExpired(error)) showExpired(card);
       else setText(errorLabel, describeError(error));
@@ -179,6 +174,8 @@ function showExpired(card) {
 function updateCard(card, { file }) {
   const [, labels, button] = /** @type {HTMLElement[]} */ ([...card.children]);
   const size = card.dataset.expired ? t("files.expired") : formatSize(file.bytes);
-  setText(/** @type {HTMLElement} */ (labels.children[1]), size);
+  const [nameLabel, sizeLabel] = /** @type {HTMLElement[]} */ ([...labels.children]);
+  setText(nameLabel, file.name); // the node may have renamed an upload
+  setText(sizeLabel, size);
   button.setAttribute("aria-label", t("files.save_name", { name: file.name }));
 }
