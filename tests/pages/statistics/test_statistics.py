@@ -309,3 +309,21 @@ def test_the_first_admin_is_named_as_at_the_desk(windows, staff):
     expect(page.locator("#breakdown")).to_contain_text("First admin")
     expect(page.locator("#colleague")).to_contain_text("First admin")
     expect(page.locator("main")).not_to_contain_text("super_admin")
+
+
+def test_a_deleted_team_has_its_name_in_the_table(windows: Windows, staff: Staff) -> None:
+    windows.peers.customer(staff.urls[0], "Kim", "help")
+    page = staff.page(windows, staff.hire("Lea", role=Role.ADMIN), "/numbers")
+    headers = {"X-XSRF-Token": page.request.get(f"{staff.urls[0]}/api/me").json()["data"]["xsrf"]}
+
+    def post(path, body):
+        url = f"{staff.urls[0]}/api/settings/team/{path}"
+        assert page.request.post(url, data=body, headers=headers).ok
+
+    for team, name in ("t1", "Billing"), ("t2", "Sales"):
+        post(team, {"changes": {"name": name}})
+    staff.execute("UPDATE conversation SET team = 't1'")
+    post("t1/delete", {})
+    page.get_by_role("link", name="Over time").click()
+    page.locator("#groupings [value=team]").click()
+    expect(page.locator("#breakdown tbody")).to_contain_text("Billing (deleted)")

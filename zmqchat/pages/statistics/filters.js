@@ -17,6 +17,9 @@ const [fromInput, toInput] = ["from", "to"].map((id) => byId(id, HTMLInputElemen
 const menus = ["team", "label", "colleague", "channel"].map((id) => byId(id, HTMLSelectElement));
 const [teamMenu, labelMenu, agentMenu, channelMenu] = menus;
 
+/** @type {Map<string, string>} the names by id */
+let deletedTeams = new Map();
+
 /**
  * @param {import("../client/protocol.js").Account} account
  * @param {URLSearchParams} params the initial filters
@@ -59,6 +62,8 @@ export function isEditingDate() {
 
 /** @param {string} id */
 export function getTeamName(id) {
+  const lastName = deletedTeams.get(id);
+  if (lastName) return t("routing.deleted", { id: lastName });
   return [...teamMenu.options].find(({ value }) => value === id)?.text ?? id;
 }
 
@@ -137,9 +142,10 @@ async function loadMenus({ role, auditor, leads }, params) {
   for (const kind of ["", ...listUsedKinds()]) add(channelMenu, kind || "chat", kindName(kind));
   channelMenu.hidden = listUsedKinds().length === 0 && channelMenu.value === "";
   const paths = ["/api/teams", "/api/labels", "/api/team"];
-  const [{ teams }, labels, agents] = await whenLoaded(() =>
+  const [{ teams, deletedNames = {} }, labels, agents] = await whenLoaded(() =>
     Promise.all(paths.map((path) => fetchData(path))),
   );
+  deletedTeams = new Map(Object.entries(deletedNames));
   for (const { id, name } of teams) if (canSeeAll || leads?.includes(id)) add(teamMenu, id, name);
   for (const { id, name } of labels) add(labelMenu, String(id), name);
   for (const { user, displayName } of agents) add(agentMenu, user, staffName(displayName));
