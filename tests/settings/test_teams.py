@@ -315,3 +315,13 @@ async def test_the_current_figures_of_a_lead_cover_only_her_teams(tmp_path):
         for person, count in ((lea, 1), (admin.person, 2)):
             now = data_of(await ask(f"{admin.url}/api/numbers/now", person))
             assert (now["waiting"], now["channels"][0]["open"]) == (count, count)
+
+
+async def test_exported_teams_that_share_a_name_can_be_imported(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        imported = {CardId("team", "old"): {"name": "Sales"}}
+        await admin.store.write(
+            editing.change_all, editing.Editor(admin.settings.sources), imported
+        )
+        await admin.settings.reload()
+        assert admin.settings.team_names["old"] == admin.settings.team_names["sales"]

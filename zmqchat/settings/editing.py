@@ -94,6 +94,8 @@ def change(
             expected_value = defaults[path] if expected[path] is None else expected[path]
             if current[path] not in (expected_value, values[path]):
                 raise SettingConflict(card)
+        if card_id.section == "team" and "name" in values:
+            _check_team_name(card, values["name"], edit.merged.config.teams)
         edit.change(card, values)
     return edit.card(card_id)
 
@@ -220,7 +222,7 @@ def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[Set
     with transactions.serialized() as now_ms:
         edit = SettingsEdit(transactions, editor, now_ms)
         existing_violations = list(edit.merged.violations.values())
-        old_sso, old_teams = edit.merged.config.sso, edit.merged.config.teams
+        old_sso = edit.merged.config.sso
         yield edit
         edit.reload()
         problems = [
@@ -228,7 +230,6 @@ def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[Set
             for violation in edit.merged.violations.values()
             if violation not in existing_violations
         ]
-        problems += _duplicate_team_problems(old_teams, edit.merged.config.teams)
         problems += sso_problems(
             transactions.database, editor.account, old_sso, edit.merged.config.sso
         )
@@ -236,16 +237,13 @@ def edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[Set
             raise InvalidSetting(problems)
 
 
-def _duplicate_team_problems(
-    before: Sequence[TeamConfig], after: Sequence[TeamConfig]
-) -> Iterator[SettingProblem]:
-    """Check only new names, so that stored teams and those in nodes.yaml can share one."""
-    old_names = {team.id: team.name for team in before}
-    names = [team.name.casefold() for team in after]
-    for team in after:
-        if team.name != old_names.get(team.id) and names.count(team.name.casefold()) > 1:
-            text = "another team has this name"
-            yield make_problem(CardId("team", team.id), "name", "duplicate", text)
+def _check_team_name(card: Card, name: str, teams: Sequence[TeamConfig]) -> None:
+    """Check only a new name, so that stored and imported teams can share one."""
+    others = {team.name.casefold() for team in teams if team.id != card.id.item_id}
+    is_new = not card.exists or name != card.values["name"]
+    if is_new and name.casefold() in others:
+        text = "another team has this name"
+        raise InvalidSetting([make_problem(card.id, "name", "duplicate", text)])
 
 
 class SettingsEdit:
