@@ -24,7 +24,9 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     expect(panel.get_by_label("Remind me to")).to_be_focused()
     expect(panel).to_contain_text("Odile is waiting for an answer")
     expect(panel.get_by_role("option", name="Until the customer writes")).to_have_count(0)
-    keys.insert_text("x" * 257)
+    page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    page.evaluate("navigator.clipboard.writeText('x'.repeat(257))")
+    keys.press("ControlOrMeta+v")
     reminder = panel.get_by_label("Remind me to")
     warning = "The text was shortened to 200 characters."
     expect(reminder).to_have_js_property("validationMessage", warning)
