@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import re
+from unittest import mock
 
 import pytest
 
@@ -132,25 +133,63 @@ async def test_statistics_cost_the_same_if_one_customer_has_all_topics(tmp_path)
     assert not faults, "\n".join(faults)
 
 
+def read_bot_row(url):
+    """Return the bot's topics by outcome, and the number of statements."""
+    database = dialect_from_url(url).database(for_writing=False)
+    with (
+        contextlib.closing(database),
+        mock.patch.object(database, "execute_sql", wraps=database.execute_sql) as execute,
+    ):
+        rows = overview.read_groups(database, make_last_month(), "agent")
+    (row,) = [row for row in rows if row.is_bot]
+    return (row.bot_unconfirmed, row.bot_handed_over), execute.call_count
+
+
+def fill_bot_topics(folder, customers, topics):
+    fill_regulars(folder, customers, topics)
+    wide.add_bot(folder / "chat.db")
+    return folder / "chat.db"
+
+
+@pytest.mark.parametrize(("customers", "topics"), [(1, 600), (10, 60)])
+def test_a_bots_topics_in_long_conversations_need_no_statements_of_their_own(
+    server, tmp_path, customers, topics
+):
+    url, reads = server.fresh(), []
+    for name, shape in (("short", (100, 6)), ("long", (customers, topics))):
+        path = fill_bot_topics(tmp_path / name, *shape)
+        copy_to_server(path, url, "topic", "topic_label", "ended_wait", "wait_mark")
+        before = count_handler_reads(server)
+        for figures, statements in (read_bot_row(url), read_bot_row(f"sqlite:///{path}")):
+            assert figures == (400, 200)
+            assert statements <= 100
+        reads.append(count_handler_reads(server) - before)
+    assert reads[1] <= 1.5 * reads[0]
+
+
+def make_last_month():
+    now = datetime.datetime.now(datetime.UTC)
+    days = str(now.date() - datetime.timedelta(30)), str(now.date())
+    return make_period(*days, "UTC", int(now.timestamp() * 1000))
+
+
+def count_handler_reads(server):
+    return sum(int(rows) for _, rows in server.run("SHOW GLOBAL STATUS LIKE 'Handler_read%'"))
+
+
 def count_rows_read(server, url, folder, customers, topics):
     """Return how many rows the server reads for each report that is filtered by a label."""
     fill_regulars(folder, customers, topics)
     copy_to_server(folder / "chat.db", url, "topic", "topic_label", "ended_wait", "wait_mark")
-    now = datetime.datetime.now(datetime.UTC)
-    days = str(now.date() - datetime.timedelta(30)), str(now.date())
-    period = make_period(*days, "UTC", int(now.timestamp() * 1000))
+    period = make_last_month()
     period.scope = ReportScope(label=1)
-
-    def count():
-        return sum(int(rows) for _, rows in server.run("SHOW GLOBAL STATUS LIKE 'Handler_read%'"))
-
     database = dialect_from_url(url).database(for_writing=False)
     with contextlib.closing(database):
-        before = count()
+        before = count_handler_reads(server)
         assert overview.read(database, period)
-        between = count()
+        between = count_handler_reads(server)
         assert ratings.read(database, period.days, period.scope, 0, 10).good
-        return between - before, count() - between
+        return between - before, count_handler_reads(server) - between
 
 
 def test_a_server_reads_no_more_if_one_customer_has_all_topics(server, tmp_path):

@@ -9,8 +9,7 @@ from msgspec import structs
 from tests.features.statistics.history import ms
 from tests.features.statistics.periods import assert_lists_match, list_all, make_period
 from tests.store.stores import change_rules, draft, opened, store_draft
-from zmqchat.features.statistics import export, overview, report
-from zmqchat.features.statistics.bot_topics import MAX_SHORT_MESSAGES
+from zmqchat.features.statistics import bot_topics, export, overview, report
 from zmqchat.features.statistics.csv_format import CSV_FORMATS
 from zmqchat.features.statistics.export_table import ExportTable
 from zmqchat.features.statistics.listing import Selection
@@ -147,14 +146,17 @@ async def read_file(store, period):
 
 
 @pytest.mark.parametrize("story", STORIES)
-async def test_outcomes(db, story):
+async def test_outcomes(db, story, monkeypatch):
     async with played(db, story) as (store, period):
         row = await read_bot(store, period)
         assert figures(row) == STORIES[story]
         if row:
             await assert_lists_match(store, period, row, "agent")
-        db.run(f"UPDATE conversation SET last_seq = last_seq + {MAX_SHORT_MESSAGES}")
+        db.run(f"UPDATE conversation SET last_seq = last_seq + {bot_topics.MAX_SHORT_MESSAGES}")
         assert figures(await read_bot(store, period)) == STORIES[story], "in a long conversation"
+        monkeypatch.setattr(bot_topics, "MAX_SHORT_MESSAGES", 0)
+        monkeypatch.setattr(bot_topics, "_MESSAGES_PER_PAGE", 2)
+        assert figures(await read_bot(store, period)) == STORIES[story], "in long topics"
 
 
 async def test_the_page_the_api_and_the_file_agree(db):

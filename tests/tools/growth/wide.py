@@ -13,6 +13,7 @@ from tests.tools.bench.texts import texts
 from tests.tools.growth.history import ADMIN, DAY_MS, LABELS
 from zmqchat.store.db.ids import EPOCH_MS
 
+BOT = "robo"
 _HOUR_MS = 3_600_000
 _STEP_MS = 60_000
 _MESSAGES_PER_TOPIC = 5
@@ -125,6 +126,19 @@ def add_detours(path: Path) -> None:
         database.execute(
             "UPDATE ended_wait SET reason = 'snoozed', ended_at = ended_at - 1000"
             " WHERE reason = 'closed' AND id % 2"
+        )
+
+
+def add_bot(path: Path) -> None:
+    """Let a bot give the regulars' answers, except the second one of every third topic."""
+    is_bots = "conversation_id IN (SELECT id FROM conversation WHERE customer LIKE 'shop:%')"
+    with _writing(path) as database:
+        account = {"role": "agent", "is_bot": 1, "password_version": 0, "display_name": "Robo"}
+        _insert(database, "user", name=BOT, changed_at=0, created_at=0, **account)
+        database.execute(
+            f"UPDATE message SET author = ?, agent = ? WHERE {is_bots} AND author = ?"
+            f" AND seq % {3 * _MESSAGES_PER_TOPIC} != 4",
+            [BOT, BOT, ADMIN],
         )
 
 
