@@ -139,6 +139,15 @@ async def test_older_nodes_can_edit_buttons_and_store_a_request(db):
         assert not (await turns.go_on("ask bot")).waiting_since
 
 
+async def test_an_answer_on_an_older_node_stops_a_bot_for_a_day(db):
+    async with open_turns(db) as turns:
+        for wait_ms, is_refused in ((0, True), (DAY_MS, False)):
+            await turns.play(f"ask answer done +{wait_ms} ask")
+            db.run("UPDATE conversation SET is_for_person = 0, person_answered_at = 0")
+            outcome = await send(turns.store, turns.draft("bot", seen_seq=3))
+            assert isinstance(outcome, Refused) == is_refused
+
+
 async def test_the_migration_finds_the_persons_topics(unmigrated_db):
     db, stories = unmigrated_db, {}
     async with open_turns(db, time.time_ns() // 1_000_000 - 99 * DAY_MS) as turns:

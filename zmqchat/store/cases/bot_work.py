@@ -22,9 +22,11 @@ from zmqchat.store.db.dialects.base import Database, HeadRow
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
-from zmqchat.store.db.rows import IS_BY_BOT, is_bot
+from zmqchat.store.db.rows import IS_BY_BOT, is_bot, is_bot_account
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable, UserTable, fetch_rows
+
+_RECENT_MESSAGES = 20  # how far back to search for an agent's answer
 
 
 def is_reserved(now_ms: int) -> Any:
@@ -43,6 +45,7 @@ def is_reserved(now_ms: int) -> Any:
 def request_question_seqs(database: Database, customers: Collection[str]) -> Iterable[Any]:
     """Yield each customer with her newest seq, and the seq and author of the newest bot's answer.
 
+    The last value is the time of an agent's recent answer; see `Heads.note_persons_answer`.
     This shares the next statement's round trip.
     """
     parts = [_select_question_seqs.defer(database, list(batch)) for batch in batched(customers)]
@@ -64,9 +67,14 @@ def _select_question_seqs(customers: list[str]) -> Any:
         ~answer.is_interim & ~answer.is_withdrawn & is_bot(answer.author),
     )
     last = answers.order_by(answer.seq.desc()).limit(1)
-    query = table.select(
-        table.customer, question_seq, last.select(answer.seq), last.select(answer.author)
+    by_person = UserTable.select(~is_bot_account()).where(UserTable.name == message.author)
+    answered_at = message.select(fn.MAX(message.create_time + 0)).where(
+        message.conversation == table.id,
+        message.seq > table.last_seq - _RECENT_MESSAGES,
+        case_history.is_answer(table.customer) & (fn.COALESCE(by_person, 0) > 0),
     )
+    by_bot = (last.select(answer.seq), last.select(answer.author))
+    query = table.select(table.customer, question_seq, *by_bot, answered_at)
     return query.where(table.customer.in_(customers))
 
 
