@@ -1,14 +1,17 @@
 """The client's calls for bots."""
 
+import asyncio
 import contextlib
 
 import pytest
 
+from tests.store.stores import draft, store_draft
 from tests.support.ports import free_ports
 from tests.support.shop import Shop
 from tests.web.world import world
 from zmqchat.client import CaseAction, Client, ErrorCode, Refused, Token
 from zmqchat.client import client as client_module
+from zmqchat.store.messages import conversations
 
 pytestmark = pytest.mark.long
 
@@ -43,6 +46,33 @@ async def test_seq_guards_an_answer_and_a_handover(tmp_path):
         notice = (await bot.topic("carl"))[-1]
         assert (notice.msg, notice.interim, notice.automatic) == ("One moment", True, True)
         assert [entry.msg for entry in (await bot.case("carl"))[1]] == ["A refund"]
+
+
+async def test_a_topic_is_read_without_the_history_before_it(tmp_path, monkeypatch):
+    read_page, counts = conversations.read_page, []
+
+    def count_messages(*args, **options):
+        page = read_page(*args, **options)
+        counts.append(len(page.messages))
+        return page
+
+    async with connect_bot(tmp_path) as (shop, bot):
+
+        async def ask(count):
+            questions = [draft("carl", "Where is my tent?") for _ in range(count)]
+            await asyncio.gather(*(store_draft(shop.store, one) for one in questions))
+
+        async def read_seqs():
+            return [one.seq for one in await bot.topic("carl")]
+
+        await ask(199)
+        await shop.call("/api/conversations/carl/case", {"act": "done", "seq": 200})
+        await ask(2)
+        monkeypatch.setattr(conversations, "read_page", count_messages)
+        assert await read_seqs() == [201, 202]
+        assert 2 <= sum(counts) <= 50
+        await ask(98)
+        assert await read_seqs() == list(range(201, 301))
 
 
 async def test_waiting_reads_all_pages(tmp_path, monkeypatch):

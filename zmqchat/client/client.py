@@ -36,6 +36,7 @@ PATIENCE_S = 30.0  # by default, an unanswered message is retried this long, to 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
+_SHORT_TOPIC_MESSAGES = 30  # most topics fit, so a bot need not load the history for each turn
 
 _SCHEDULED_DECODER = Decoder(RestResponse[list[ScheduledMessage]])
 _MESSAGE_DECODER = Decoder(RestResponse[Message])
@@ -329,7 +330,10 @@ class Client:
         """Return the part of `history` that belongs to the conversation's newest topic."""
         topics = await self.request(f"{_conversation_path(conversation)}/topics")
         first_seq = topics[-1]["firstSeq"] if topics else 0
-        return [one for one in await self.history(conversation) if one.seq >= first_seq]
+        page = await self._reconnector.rest.history(conversation, limit=_SHORT_TOPIC_MESSAGES)
+        is_complete = not page.has_more or page.data[0].seq <= first_seq
+        messages = page.data if is_complete else await self.history(conversation)
+        return [one for one in messages if one.seq >= first_seq]
 
     async def waiting(self) -> list[str]:
         """Return the conversations whose customer waits for an answer, longest wait first."""
