@@ -17,6 +17,7 @@ from tests.tools.growth.queries import copy_to_server
 from zmqchat.features.replies.queries import MAX_REPLIES
 from zmqchat.features.statistics import overview, ratings
 from zmqchat.features.statistics.sources import ReportScope
+from zmqchat.store.cases.topics import MAX_TOPICS
 from zmqchat.store.db.dialects import dialect_from_url
 
 pytestmark = pytest.mark.long
@@ -201,6 +202,20 @@ def test_a_server_reads_no_more_if_one_customer_has_all_topics(server, tmp_path)
         single,
         spread,
     )
+
+
+async def test_a_list_of_topics_costs_no_calls_for_those_it_leaves_out(tmp_path):
+    async def count_calls(folder, topics):
+        fill_regulars(folder, 1, topics)
+        async with as_admin(folder) as day:
+            await day.shop.ask("/api/conversations/shop:0/topics")
+            work, response = await day.count_request("/api/conversations/shop:0/topics")
+        listed = json.loads(response)["data"]
+        assert [(len(one["labels"]), one["rating"]) for one in listed] == [(1, "good")] * MAX_TOPICS
+        return work.calls
+
+    all_listed = await count_calls(tmp_path / "few", MAX_TOPICS)
+    assert await count_calls(tmp_path / "many", 5 * MAX_TOPICS) <= 1.5 * all_listed
 
 
 async def test_the_search_after_an_edit_does_not_index_the_library_again(tmp_path):
