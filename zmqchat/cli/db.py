@@ -17,7 +17,7 @@ from zmqchat.cli.terminal import echo
 from zmqchat.config import Config
 
 _SPACE_LABELS = {
-    "files": "files (zmqchat purge --files-only deletes old ones)",
+    "files": "files (zmqchat purge --files-only --older-than DAYS deletes old ones)",
     "originals": "originals of e-mails",
     "other": "messages, search index and other data",
     "unused": "unused, and filled before the database grows",

@@ -4,8 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from tests.support.node_statuses import HEALTHY
+from zmqchat.errors import REPLACED
 from zmqchat.web.monitoring.causes import with_causes
 from zmqchat.web.monitoring.cluster_status import ClusterStatus, NodeReport, find_problems
+from zmqchat.web.monitoring.health_report import ServiceHealth
 
 
 def node(unheard="", mesh="a", database=None, **forwarders):
@@ -13,6 +15,12 @@ def node(unheard="", mesh="a", database=None, **forwarders):
     return replace(
         HEALTHY, peer_health=health, forwarders=forwarders, config={"mesh": mesh}, database=database
     )
+
+
+def on_full_disk(database):
+    cause = "the disk is full: 0.0 MB free in /data"
+    disk = ServiceHealth("disk", "", "disk space", "failing", True, cause=cause)
+    return replace(HEALTHY, database=database, services=[disk])
 
 
 CASES = {
@@ -49,6 +57,18 @@ CASES = {
     "a replaced file is not hidden by a full disk": (
         [node(database="full"), node(database="replaced")],
         {"database n1": 0, "database n2": 0},
+    ),
+    "the disk is full": (
+        [on_full_disk("writes are failing: the disk is full"), on_full_disk("the disk is full")],
+        {"receiver disk space": 2},
+    ),
+    "the file on a full disk was replaced": (
+        [on_full_disk(f"{REPLACED}; the disk is full"), on_full_disk("the disk is full")],
+        {"receiver disk space": 1, "database n1": 0},
+    ),
+    "slow commits delay only their node's messages": (
+        [replace(HEALTHY, commit_p95=5, delivery_p95=5), replace(HEALTHY, delivery_p95=5)],
+        {"commits n1": 1, "deliveries n2": 0},
     ),
     "two nodes of three lost the database": (
         [node(database="down"), node(database="down"), node()],

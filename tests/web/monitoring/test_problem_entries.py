@@ -1,9 +1,14 @@
 """Every kind of problem has an entry, which each reader shows."""
 
+import contextlib
+import re
+import sqlite3
+
 import msgspec
 import pytest
 
 from tests.support.node_statuses import HEALTHY
+from zmqchat.cli.privacy import purge
 from zmqchat.config import Config
 from zmqchat.config.feature_modules import find_declared
 from zmqchat.features.alerts.problems.notice import ProblemNotice
@@ -21,8 +26,15 @@ from zmqchat.web.monitoring.cluster_status import (
     find_problems,
     with_entries,
 )
+from zmqchat.web.monitoring.disk_space import DiskSpace
 from zmqchat.web.monitoring.health_report import Assessed, ServiceHealth
-from zmqchat.web.monitoring.problem_entries import CLUSTER, SERVICES, for_service
+from zmqchat.web.monitoring.problem_entries import (
+    CLUSTER,
+    DISK,
+    SERVICES,
+    for_database,
+    for_service,
+)
 
 BASE_URL = "https://chat.example"
 
@@ -77,3 +89,27 @@ def test_a_command_with_a_wrong_password_is_not_treated_as_a_node():
     of_command, of_node = with_entries(config, cluster).problems
     assert "correct the password in ZMQCHAT_DB_PASSWORD" in of_command.advice
     assert "restart n1" in of_node.advice
+
+
+def test_a_locked_file_is_not_taken_for_a_missing_one(tmp_path):
+    path = tmp_path / "chat.db"
+    with contextlib.ExitStack() as stack:
+        holder, node = (
+            stack.enter_context(contextlib.closing(sqlite3.connect(path, timeout=0)))
+            for _ in range(2)
+        )
+        holder.execute("BEGIN IMMEDIATE")
+        with pytest.raises(sqlite3.OperationalError) as error:
+            node.execute("BEGIN IMMEDIATE")
+    config = Config(nodes=[], database=f"sqlite:///{path}")
+    entry = for_database(config, f"writes are failing: {error.value}", is_node=True)
+    assert "holds the write lock" in entry.advise()
+
+
+def test_a_low_disk_names_its_folder_its_goal_and_a_complete_command(tmp_path):
+    for warning in ("", "the disk is full: 0.0 MB free"):
+        disk = DiskSpace(0, 10**8, warning, tmp_path)
+        goal = disk.warning_bytes // 10**6
+        assert f"MB free in {tmp_path} (the warning ends at {goal} MB)" in disk.problem
+    options = re.search("zmqchat purge (.+)", DISK.advise())[1].split()
+    assert all(set(one.opts) & set(options) for one in purge.params if one.required)

@@ -14,6 +14,10 @@ from zmqchat.config.environment import OFFSITE_VARIABLE
 from zmqchat.config.image import is_in_image
 from zmqchat.store.db.probe_findings import CONNECTIONS_FAIL
 
+# Parts of a database's error.
+LOCKED = "database is locked"
+FULL = "disk is full"
+
 
 class Advice(NamedTuple):
     """One remedy in two wordings. ``{0}`` is the name of a node or forwarder."""
@@ -26,13 +30,15 @@ class Advice(NamedTuple):
 
 
 START_NODE = Advice(
-    "start it: systemctl start zmqchat@{0}, or without systemd: zmqchat node --name {0};"
-    " if it is running, check its log and whether its url or internal_url is reachable",
+    "start it: systemctl start zmqchat@{0}, or without systemd, in the folder of nodes.yaml:"
+    " zmqchat node --name {0}. If it is running, check its log and whether its url or internal_url"
+    " is reachable",
     "start its container; if that is running, check its log and whether this container reaches it",
 )
 RESTART_HUNG_NODE = Advice(
-    "check its machine and network. If the process is hung, zmqchat up and systemd"
-    " restart it after 20 s. Otherwise, end it with kill -9 and run: zmqchat node --name {0}",
+    "check its machine and network. If these work, the process is hung; systemd and zmqchat up"
+    " restart it after 20 s. Without them, find it with pgrep -af zmqchat, end it with kill -9, and"
+    " run in the folder of nodes.yaml: zmqchat node --name {0}",
     "check its machine and network. If the process is hung, restart its container",
 )
 RENAME_NODE = Advice(
@@ -68,6 +74,12 @@ CHECK_SQLITE_FILE = (
     "check that the SQLite file is in its place, writable, and on a disk with free space. If it is"
     " gone, leave the nodes running, since they save a copy. To see the cause, run on the node's"
     " machine: zmqchat doctor"
+)
+UNLOCK_SQLITE_FILE = (
+    "another process holds the write lock of the SQLite file, such as an sqlite3 shell, a backup"
+    " program or a frozen node. Find it on the database's machine: lslocks | grep WRITE lists it"
+    " with a path that ends in -shm. Let it finish, or end it. The nodes then continue by"
+    " themselves; delete no file"
 )
 OPEN_SQLITE_FILE = Advice(
     "grant read and write access to the file, or correct its path in nodes.yaml",
@@ -155,7 +167,7 @@ def for_sqlite_file(error: str) -> str:
             "if the path is right, the file is damaged: restore a backup; see"
             " docs/operators/restore-problems.md"
         )
-    return OPEN_SQLITE_FILE.format()
+    return UNLOCK_SQLITE_FILE if LOCKED in error else OPEN_SQLITE_FILE.format()
 
 
 def for_silent_node(config: Config, name: str, remedy: Advice) -> str:

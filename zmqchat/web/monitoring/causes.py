@@ -8,7 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from zmqchat.config import sqlite_path
+from zmqchat.errors import REPLACED
+from zmqchat.web.monitoring.advice import FULL
 from zmqchat.web.monitoring.cluster_status import ClusterProblem, ClusterStatus, ProblemKind
+from zmqchat.web.monitoring.health_report import DISK_NAME
 from zmqchat.web.monitoring.node_client import RequestFailure
 from zmqchat.web.monitoring.node_status import NodeStatus
 
@@ -34,6 +37,8 @@ def with_causes(cluster: ClusterStatus) -> ClusterStatus:
 
 def _rank(problem: ClusterProblem, nodes: Mapping[str, NodeStatus]) -> tuple[int, int]:
     """Order causes before their effects."""
+    if _is_full_disk(problem):  # it names the folder
+        return -1, 0
     if problem.kind is ProblemKind.MISSING_HEARTBEATS:
         return 2, -len(_list_names(problem))
     if problem.kind is ProblemKind.DATABASE:  # the command's own error comes first
@@ -55,6 +60,10 @@ def _find_causes(
         )
         if problem.kind is ProblemKind.DATABASE and problem.subject in nodes:
             is_cause = is_outage and all(status.database for status in nodes.values())
+            is_only_full = FULL in problem.detail and REPLACED not in problem.detail
+            is_cause = is_cause or (is_only_full and _is_full_disk(other))
+        elif problem.kind is ProblemKind.SLOW_DELIVERY:
+            is_cause = other.kind is ProblemKind.SLOW_COMMITS and other.subject == problem.subject
         elif problem.reason == RequestFailure.UNAUTHENTICATED:  # the secret is in the database
             is_cause = is_outage and other.subject not in nodes
         elif problem.kind is ProblemKind.STRANGER:
@@ -81,6 +90,11 @@ def _cuts(cause: ClusterProblem, name: str, peer: str, nodes: Mapping[str, NodeS
     if cause.kind is ProblemKind.MISSING_HEARTBEATS:
         return cause.subject == peer and name in _list_names(cause)
     return _has_other_mesh(cause) and cause.subject in (name, peer)
+
+
+def _is_full_disk(problem: ClusterProblem) -> bool:
+    is_disk = problem.kind is ProblemKind.SERVICE and problem.subject == DISK_NAME
+    return is_disk and FULL in problem.detail
 
 
 def _has_other_mesh(problem: ClusterProblem) -> bool:

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 from typing import NamedTuple
 
-from zmqchat.config import Config
+from zmqchat.config import Config, sqlite_path
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages.files import get_visitor_margin
@@ -22,6 +22,7 @@ class DiskSpace(NamedTuple):
     free_bytes: int
     reserved_bytes: int
     full_warning: str = ""  # unused pages count as free, but the write-ahead log cannot use them
+    folder: Path | None = None
 
     @property
     def warning_bytes(self) -> int:
@@ -34,9 +35,13 @@ class DiskSpace(NamedTuple):
     @property
     def problem(self) -> str:
         """Describe a lack of space, or return ""."""
-        free = f"only {self.free_bytes / 1e6:,.0f} MB free"
+        place = f" in {self.folder}" if self.folder else ""
+        goal = f"{place} (the warning ends at {self.warning_bytes / 1e6:,.0f} MB)"
+        if self.full_warning:
+            return self.full_warning + goal
+        free = f"only {self.free_bytes / 1e6:,.0f} MB free{goal}"
         if self.is_exhausted:
-            return self.full_warning or f"{free}; uploads are rejected, and incoming files wait"
+            return f"{free}; uploads are rejected, and incoming files wait"
         if self.free_bytes < self.reserved_bytes + get_visitor_margin(self.reserved_bytes):
             free += ", so new visitors cannot send files"
         if self.free_bytes < self.warning_bytes:
@@ -53,7 +58,8 @@ def measure(database: Database, config: Config) -> DiskSpace | None:
         return None
     if free_bytes is None:
         return None
-    return DiskSpace(free_bytes, config.limits.free_disk_bytes, dialect.full_disk_warning())
+    folder = Path(sqlite_path(config.database) or "").resolve().parent
+    return DiskSpace(free_bytes, config.limits.free_disk_bytes, dialect.full_disk_warning(), folder)
 
 
 def check_machine(database: Database, config: Config) -> str:

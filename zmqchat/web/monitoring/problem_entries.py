@@ -49,7 +49,12 @@ _ALERTS_WAIT = "they may wait longer, since agents miss alerts; alerts are retri
 _NO_BACKUP = "none so far, but a failure would lose all since the last good backup"
 _CERTIFICATE = "browsers cannot open the chat while the certificate is invalid"
 _NO_DATABASE = "they cannot send messages or start a chat on a node without its database"
-_DISK = "files are refused when space is low, and messages too once the disk is full"
+_LOCKED_OUT = "on every node, their messages wait, and they cannot start a chat"
+_AFTER_OUTAGE = "if a database problem has just ended, so does this within a minute. Otherwise,"
+_CHECK_MAIL_SERVER = (
+    "check the mail server: is it running, and is its address right? The nodes retry by themselves;"
+    " a test shows the result at once"
+)
 _DAILY_BACKUP = (
     "check that zmqchat daily-backup is running, and read its log; with Compose:"
     " docker compose up --detach backup; docker compose logs backup"
@@ -142,11 +147,13 @@ CLUSTER = {
         text="{subject} is slow: its event loop was busy for {detail}",
     ),
     "commits": Entry(
-        _SLOW, "check the database disk", text="{subject} is slow: commits are taking {detail}"
+        _SLOW,
+        f"{_AFTER_OUTAGE} check the load on the database's disk",
+        text="{subject} is slow: commits are taking {detail}",
     ),
     "deliveries": Entry(
         _SLOW,
-        "check the database disk, and the CPU load on the node's machine",
+        f"{_AFTER_OUTAGE} check the load on the database's disk, and on the node's CPU",
         text="{subject} is slow: messages are taking {detail}",
     ),
     "version": Entry(
@@ -175,12 +182,13 @@ ADVICE_BY_REASON: dict[str, str | Advice] = {
 }
 
 DISK = Entry(
-    _DISK,
-    "enlarge the disk, or free up space, but delete none of the database's files. zmqchat db status"
-    " shows what takes the space; once there is some, zmqchat purge --files-only deletes old files."
-    " No restart is needed",
+    "files are refused when space is low, and messages too once the disk is full",
+    "enlarge the disk, or free up space on it, but delete none of the database's files. No restart"
+    " is needed. If the database itself takes the space (see zmqchat db status), make a little room"
+    " first, then delete old attachments: zmqchat purge --files-only --older-than 365d",
     short="problem.disk_remedy",
 )
+FULL_DISK = DISK._replace(impact="their messages wait until there is room, and files are refused")
 REPLACED_FILE = Entry(
     "they cannot send messages until the nodes have a database again",
     "leave the nodes running until their log says that the data was saved in a copy, rescued-….db."
@@ -194,8 +202,9 @@ OUTAGES = {
     "noNode": {
         "impact": "they cannot chat, unless only this browser has lost its connection",
         "advice": "check this browser's network. Then run zmqchat status on the server, and start"
-        " each node that is down: systemctl start zmqchat@NAME, or without systemd: zmqchat up."
-        " With containers, start them, and read their logs",
+        " each node that is down: systemctl start zmqchat@NAME, or without systemd, in the"
+        " folder of nodes.yaml: zmqchat node --name NAME. With containers, start them, and read"
+        " their logs",
     },
     "noDatabase": {
         "impact": _NO_DATABASE,
@@ -207,10 +216,10 @@ OUTAGES = {
 
 # By `ServiceKind`, or by the kind that a feature adds.
 SERVICES = {
-    "mail": _in_settings(_MAIL_WAITS, "check the mail server, then send a test", "mail"),
+    "mail": _in_settings(_MAIL_WAITS, _CHECK_MAIL_SERVER, "mail"),
     "mailbox": _in_settings(
         "their e-mails wait on the mail server, unseen by agents",
-        "check the mailbox, then test it",
+        _CHECK_MAIL_SERVER,
         "mailbox?id={item}",
     ),
     "sender_check": _in_settings(
@@ -310,7 +319,9 @@ _NEWER_SERVICE = Entry("unknown to this version", "run zmqchat doctor on an upgr
 _BY_CAUSE: dict[str, dict[str, Any]] = {
     "sign_in_refused": {
         "advice": "the mail server refuses the sign-in: enter the current user name and password,"
-        " or sign in again, then send a test. Some providers require an app password"
+        " or sign in again, then send a test. Some providers require an app password. If the field"
+        ' says "Set on the server", correct the password_file that nodes.yaml names instead, and'
+        " restart the nodes"
     },
     "sending_limit": {
         "impact": "e-mails to them wait for up to a day, and are sent once the limit ends, answers"
@@ -336,6 +347,8 @@ def for_service(health: ServiceHealth) -> Entry:
     entry = SERVICES.get(health.kind, _NEWER_SERVICE)
     if health.kind == "backup" and (health.item == "files" or is_in_image()):
         entry = DAILY_BACKUP
+    elif health.kind == "disk" and remedies.FULL in health.cause:
+        entry = FULL_DISK
     elif health.kind == "mail" and health.name != "mail":  # a mailbox's own server
         entry = entry._replace(link=SERVICES["mailbox"].link)
     if health.state == "failing":  # otherwise the cause is that of a failure that is over
@@ -347,10 +360,12 @@ def for_database(config: Config, error: str, *, is_node: bool) -> Entry:
     """Explain a database that a running node, or else the command itself, cannot use."""
     if REPLACED in error:
         return REPLACED_FILE
-    if "disk is full" in error:
-        return DISK
+    if remedies.FULL in error:
+        return FULL_DISK
     entry = CLUSTER["database"]
     if sqlite_path(config.database) is not None:
+        if remedies.LOCKED in error:
+            return entry._replace(impact=_LOCKED_OUT, advice=remedies.UNLOCK_SQLITE_FILE)
         entry = entry._replace(advice=remedies.CHECK_SQLITE_FILE)
     elif not is_node:
         return entry._replace(advice=remedies.for_database_server(error))
