@@ -16,6 +16,7 @@
  * @property {number | null} deliveryP95
  * @property {number} messagesPerSecond
  * @property {Record<string, string>} hears (API field name) this node's view of each peer's state
+ * @property {string | null} database the database problem, if any
  * @property {Record<string, boolean>} forwarders whether each forwarder is connected
  *
  * @typedef {object} NodeReport

@@ -8,13 +8,13 @@
 
 import { drawLineChart, drawNetworkGraph } from "./charts.js";
 import { byId, make } from "../ui/dom.js";
-import { t } from "../ui/i18n.js";
+import { currentLocale, t } from "../ui/i18n.js";
 
 const MAX_SAMPLES = 120; // values per chart
 
 /** @type {{name: Key, values: number[], format: (value: number) => string}[]} */
 const charts = [
-  { name: "ops.messages", values: [], format: (value) => value.toFixed(1) },
+  { name: "ops.messages", values: [], format: formatRate },
   { name: "ops.latency", values: [], format: formatAsMs },
   { name: "ops.lag", values: [], format: formatAsMs },
 ];
@@ -53,6 +53,7 @@ function makeChart({ name, values, format }) {
  */
 function showTopology(reports) {
   const forwarders = new Map();
+  /** @type {import("./charts.js").Edge[]} */
   const edges = [];
   for (const { name, status } of reports) {
     for (const [forwarder, isUp] of Object.entries(status?.forwarders ?? {})) {
@@ -60,18 +61,31 @@ function showTopology(reports) {
       edges.push({ from: name, to: forwarder, isHealthy: isUp });
     }
   }
+  // A line between two nodes can cover their links to a forwarder, so it is left out if those
+  // links already explain the missing heartbeats.
+  const isCutOff = (/** @type {string} */ name) =>
+    forwarders.size > 0 && !edges.some(({ from, isHealthy }) => from === name && isHealthy);
   for (const { name, status } of reports) {
+    if (!status) for (const to of forwarders.keys()) edges.push({ from: name, to, isHealthy: false });
     const peerStates = status?.hears ?? {}; // `hears` maps each peer to its health
     for (const [peer, peerState] of Object.entries(peerStates)) {
       const isHealthy = peerState === "alive";
+      if (isCutOff(name) || isCutOff(peer)) continue;
       if (forwarders.size === 0 || !isHealthy) edges.push({ from: name, to: peer, isHealthy });
     }
   }
-  const nodeVertices = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));
+  const nodeVertices = reports.map(({ name, status }) => {
+    return { name, isHealthy: status !== null && !status.database };
+  });
   const forwarderVertices = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
   byId("map", HTMLElement).replaceChildren(
     drawNetworkGraph(nodeVertices, forwarderVertices, edges),
   );
+}
+
+/** @param {number} value */
+function formatRate(value) {
+  return value.toLocaleString(currentLocale(), { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 }
 
 /** @param {number} seconds */

@@ -10,8 +10,7 @@
 
 import { requireSignIn, staySignedIn } from "../shell/agent.js";
 import { formatFullTime, relativeTime } from "../shell/relative-time.js";
-import { renewalWatchers } from "../shell/standby.js";
-import { serverDate } from "../client/clock.js";
+import { serverDate, serverNow } from "../client/clock.js";
 import { RateLimited, Unreachable } from "../client/rest.js";
 import { showOutage, showProblems } from "./problems.js";
 import { ClusterApi } from "../net/cluster.js";
@@ -30,6 +29,7 @@ const POLL_MS = 1000;
 const STALE_MS = 6000; // without a response; a hung peer delays each one by 1.5 s
 const FULL_POLL_EVERY = 5; // sessions and queue statistics are loaded on every fifth poll
 const MAX_SESSIONS = 100; // maximum rows in the session table
+const MINUTE_MS = 60_000;
 const MIB = 2 ** 20;
 
 /** @type {Readonly<Record<string, Key>>} */
@@ -45,11 +45,25 @@ const ROLE_KEYS = Object.freeze({
   admin: "team.admin",
   bot: "team.bot",
 });
+/** @type {Key[]} */
+const NODE_COLUMNS = [
+  "ops.node",
+  "ops.state",
+  "ops.version",
+  "ops.since",
+  "ops.customers",
+  "ops.agents",
+  "ops.memory",
+  "ops.cpu",
+  "ops.lag",
+  "ops.commit",
+];
+/** @type {Key[]} */
+const SESSION_COLUMNS = ["ops.user", "ops.role", "ops.node", "ops.since", "ops.bytes"];
 
 const nodeUrls = metaContent("zmqchat-nodes").split(" ").filter(Boolean);
 const errorLabel = byId("problem", HTMLElement);
 const resultLabel = byId("done", HTMLElement);
-const otherNodesNotice = byId("elsewhere", HTMLElement);
 const filter = byId("find", HTMLInputElement);
 const nodeTable = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
@@ -79,8 +93,7 @@ const account = await requireSignIn();
 acceptInput();
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
-renewalWatchers.push((token) => credentials.setBearerToken(token));
-activateAppHeader(account);
+activateAppHeader(account, undefined, { credentials, urls: nodeUrls });
 const cluster = new ClusterApi(credentials, nodeUrls);
 if (account.role === "admin") await start();
 else {
@@ -158,23 +171,6 @@ async function explainOutage() {
   render();
 }
 
-/**
- * Link to this page on the other nodes, since the other pages of this node may be down too.
- * @param {NodeReport[]} reports
- */
-function showOtherNodes(reports) {
-  const others = reports.filter(({ url, status }) => status && new URL(url).origin !== location.origin);
-  const hasMoved = cluster.origin !== location.origin;
-  otherNodesNotice.hidden = others.length === 0 || !(isStale ? !hasMoved && reports.length > 1 : hasMoved);
-  const label = t("ops.other_nodes");
-  // Replacing unchanged links would take the focus from them.
-  if (otherNodesNotice.textContent === label + others.map(({ name }) => name).join("")) return;
-  const links = others.map(({ name, url }) => {
-    return Object.assign(make("a", "", name), { href: new URL(location.pathname, url).href });
-  });
-  otherNodesNotice.replaceChildren(label, ...links);
-}
-
 function render() {
   showOutage(outage);
   if (status === null || loadedAt === null) return;
@@ -183,8 +179,9 @@ function render() {
   setText(byId("stale", HTMLElement), isStale ? t("ops.stale", { time: formatFullTime(loadedAt) }) : "");
   const { nodes: reports, troubles: problems } = status;
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  showProblems(status, cluster.origin);
-  showOtherNodes(reports);
+  // Links prefer the page's own node, where the admin is signed in.
+  const isOwnUp = reports.some(({ url, status }) => status && new URL(url).origin === location.origin);
+  showProblems(status, isOwnUp ? location.origin : cluster.origin);
   byId("well", HTMLElement).hidden = isStale || problems.length > 0; // the "no problems" message
   const customers = statuses.reduce((total, status) => total + status.customers, 0);
   byId("totals", HTMLElement).replaceChildren(
@@ -211,31 +208,27 @@ function makeCard(name, value, detail = "") {
 
 function formatLongestWait() {
   if (!queueStats || queueStats.longestMs === null) return "";
-  const minutes = Math.round(queueStats.longestMs / 60_000);
+  const minutes = Math.floor(queueStats.longestMs / MINUTE_MS);
   const inHours = t("ago.hours", { count: Math.round(minutes / 60) });
-  const time = minutes < 120 ? t("ago.minutes", { count: minutes }) : inHours;
+  const time = minutes < 120 ? formatMinutes(minutes) : inHours;
   return t("stats.longest", { time });
 }
 
+/** @param {number} count */
+function formatMinutes(count) {
+  return count ? t("ago.minutes", { count }) : `< ${t("ago.minutes", { count: 1 })}`;
+}
+
+/** @param {string} time ISO 8601 */
+function formatAge(time) {
+  const date = new Date(time);
+  return serverNow() - date.getTime() < MINUTE_MS ? formatMinutes(0) : relativeTime(date);
+}
+
 function showTableHeaders() {
-  /** @type {Key[]} */
-  const nodeColumns = [
-    "ops.node",
-    "ops.state",
-    "ops.version",
-    "ops.since",
-    "ops.customers",
-    "ops.agents",
-    "ops.memory",
-    "ops.cpu",
-    "ops.lag",
-    "ops.commit",
-  ];
-  /** @type {Key[]} */
-  const sessionColumns = ["ops.user", "ops.role", "ops.node", "ops.since", "ops.bytes"];
   for (const [id, keys] of /** @type {[string, Key[]][]} */ ([
-    ["node-headers", nodeColumns],
-    ["session-headers", sessionColumns],
+    ["node-headers", NODE_COLUMNS],
+    ["session-headers", SESSION_COLUMNS],
   ])) {
     const headers = keys.map((key) => {
       const header = make("th", "", t(key));
@@ -263,13 +256,17 @@ function makeRow(name, cellCount, onClick) {
 
 /**
  * @param {HTMLElement} row
- * @param {string[]} texts
+ * @param {Key[]} columns
+ * @param {string[]} texts of the columns after the first
  * @param {string} buttonText the button's text
  * @param {string} label the button's accessible name, including the node or user name
  */
-function fillRow(row, texts, buttonText, label) {
+function fillRow(row, columns, texts, buttonText, label) {
   const cells = row.querySelectorAll("td");
-  for (const [index, text] of texts.entries()) setText(cells[index], text);
+  for (const [index, text] of texts.entries()) {
+    setText(cells[index], text);
+    cells[index].dataset.label = t(columns[index + 1]); // phones show no header row
+  }
   const button = /** @type {HTMLButtonElement} */ (row.querySelector("button"));
   setText(button, buttonText);
   button.hidden = isStale;
@@ -281,25 +278,38 @@ function fillRow(row, texts, buttonText, label) {
  * @param {NodeReport} report
  */
 function updateNode(row, { name, since, silentSince, status }) {
-  const started = since ? relativeTime(new Date(since)) : "–";
-  const fellSilent = silentSince ? formatFullTime(new Date(silentSince)) : "–";
+  const started = since ? formatAge(since) : "–";
+  const fellSilent = silentSince ? formatFullTime(new Date(silentSince)) : estimateSilence(name, since);
+  const state = status?.database ? "ops.database_problem" : STATE_KEYS[status?.state ?? ""];
   const texts =
     status === null
       ? [t("ops.is_silent"), "", fellSilent, "", "", "", "", "", ""]
       : [
-          isStale ? "?" : t(STATE_KEYS[status.state] ?? "ops.draining"),
+          isStale ? "?" : t(state ?? "ops.draining"),
           status.version,
           started,
           String(status.customers),
           countAgents(name),
-          status.memoryBytes === null ? "–" : `${Math.round(status.memoryBytes / MIB)} MiB`,
-          `${Math.round(100 * status.cpu)} %`,
+          status.memoryBytes === null ? "–" : `${Math.round(status.memoryBytes / MIB)}\u00a0MiB`,
+          `${Math.round(100 * status.cpu)}\u00a0%`,
           formatAsMs(status.loopLag),
           status.commitP95 === null ? "–" : formatAsMs(status.commitP95),
         ];
-  row.classList.toggle("silent", status === null);
-  fillRow(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
+  row.classList.toggle("failing", status === null || Boolean(status.database));
+  fillRow(row, NODE_COLUMNS, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
   if (status === null) /** @type {HTMLElement} */ (row.querySelector("button")).hidden = true;
+}
+
+/**
+ * A node that no other node has ever heard fell silent before the first of them started.
+ * @param {string} name
+ * @param {string} since its start; only nodes that started later count
+ */
+function estimateSilence(name, since) {
+  const starts = (status?.nodes ?? [])
+    .filter((node) => node.since > since && node.status?.hears[name] === "unheard")
+    .map(({ since }) => Date.parse(since));
+  return starts.length ? t("ops.before", { time: formatFullTime(new Date(Math.min(...starts))) }) : "–";
 }
 
 /**
@@ -330,8 +340,8 @@ function showSessions() {
  * @param {OpenSession} session
  */
 function updateSession(row, { user, role, node, since, waitingBytes }) {
-  const texts = [t(ROLE_KEYS[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
-  fillRow(row, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
+  const texts = [t(ROLE_KEYS[role]), node, formatAge(since), String(waitingBytes)];
+  fillRow(row, SESSION_COLUMNS, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
 }
 
 /** @param {string} user */

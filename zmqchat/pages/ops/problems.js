@@ -10,6 +10,8 @@ import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { t } from "../ui/i18n.js";
 
+const MAX_EFFECTS = 3; // shown below a problem
+
 /** @type {Readonly<Record<string, Key>>} by the server's kind of problem */
 const PROBLEM_KEYS = Object.freeze({
   database: "ops.database",
@@ -50,7 +52,7 @@ const outageList = makeList("outage");
 
 /**
  * @param {ClusterStatus} status
- * @param {string} origin of the node that has reported it
+ * @param {string} origin of the node to which links lead
  */
 export function showProblems({ troubles: problems, nodes }, origin) {
   /** @param {ClusterProblem} problem */
@@ -64,8 +66,8 @@ export function showProblems({ troubles: problems, nodes }, origin) {
     .filter(({ cause }) => !cause)
     .map((problem, index) => {
       const { kind, subject, impact, advice, link } = problem;
-      const [first, ...others] = problems.filter(({ cause }) => cause === problem.text);
-      const effects = first ? describe(first) + (others.length ? ` (+${others.length})` : "") : "";
+      const caused = problems.filter(({ cause }) => cause === problem.text).map(describe);
+      const effects = caused.slice(0, MAX_EFFECTS).join("; ") + (caused[MAX_EFFECTS] ? "; …" : "");
       const url = link ? origin + link : "";
       return {
         key: `${index} ${kind} ${subject}`,

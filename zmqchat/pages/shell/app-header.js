@@ -22,8 +22,9 @@ const phone = matchMedia("(max-width: 640px)"); // as in app-header.css
  * Fill in the header, and show the elements that the account's role allows.
  * @param {Account | null} account null in open mode (no authentication)
  * @param {import("./agent.js").DeskSession} [session] passed only by the desk page
+ * @param {import("./standby.js").Failover} [failover]
  */
-export function activateAppHeader(account, session) {
+export function activateAppHeader(account, session, failover) {
   activatePreferencesMenu();
   const section = location.pathname.split("/")[1];
   const paths = [`/${section}`, SETTINGS_SECTIONS.includes(section) ? "/settings" : ""];
@@ -37,7 +38,7 @@ export function activateAppHeader(account, session) {
   showAccount(account);
   placeStatus();
   phone.addEventListener("change", placeStatus);
-  watchSignOut(account, (session ?? new Standby(account)).connection, session);
+  watchSignOut(account, (session ?? new Standby(account, failover)).connection, session);
 }
 
 /** Offer a reload, which leads to the proxy's sign-in, while an access proxy turns requests away. */

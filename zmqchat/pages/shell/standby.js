@@ -6,12 +6,16 @@
  * alert, and does not replace the desk if agents are limited to one session.
  *
  * @typedef {import("../client/protocol.js").Account} Account
+ *
+ * @typedef {object} Failover for a page that still works when its own node fails
+ * @property {import("../client/credentials.js").Credentials} credentials receive the bearer token
+ * @property {string[]} urls of the nodes
  */
 
 import { announce, forgetSpeech } from "../ui/announcer.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
-import { addressPath } from "../client/chat-api.js";
+import { addressPath, ChatApi } from "../client/chat-api.js";
 import { Connection } from "../client/connection.js";
 import { checkOnWake } from "../client/wake.js";
 import { hideShortGaps } from "../net/quiet-gaps.js";
@@ -36,13 +40,11 @@ const NEW_COOKIE_MS = 3000;
 /** @type {(() => void)[]} called when customers may have been erased, or hidden from this agent */
 export const removalWatchers = [];
 
-/** @type {((token: string) => void)[]} called with the token that other nodes accept */
-export const renewalWatchers = [];
-
 export class Standby {
   connection;
   #account;
   #agent;
+  #credentials;
   #isLost = false;
   #isShownLost = false;
   #needsSignIn = false;
@@ -53,14 +55,21 @@ export class Standby {
     this.#render();
   });
 
-  /** @param {Account} account */
-  constructor(account) {
+  /**
+   * @param {Account} account
+   * @param {Failover} [failover]
+   */
+  constructor(account, failover) {
+    const nodes = new NodeList([location.origin, ...(failover?.urls ?? [])]);
+    const api = failover ? new ChatApi(nodes, failover.credentials) : { getSocketAddress };
     this.#account = account;
+    this.#credentials = failover?.credentials;
     this.#agent = account.auditor ? null : startAgentControls(account);
     this.connection = new Connection({
       user: account.user,
-      api: { getSocketAddress },
-      nodes: new NodeList([location.origin]),
+      api: { getSocketAddress: (...args) => api.getSocketAddress(...args).then(asStandby) },
+      nodes,
+      isWatched: failover && (() => true), // reconnect soon after a node is back
       onEvent: (event) => this.#onEvent(event),
       onState: (state) => this.#onState(state),
     });
@@ -76,7 +85,7 @@ export class Standby {
     const isRemoval = key === KEY.ERASED || key === KEY.HIDDEN;
     if (key === KEY.WELCOME) {
       setServerTime(data.time);
-      if (data.renewal) for (const watcher of renewalWatchers) watcher(data.renewal);
+      if (data.renewal) this.#credentials?.setBearerToken(data.renewal);
       away?.connected();
       badge?.connected((event) => this.connection.send(event));
     } else if (key === KEY.PING && data.now) {
@@ -145,10 +154,15 @@ function startAgentControls({ user }) {
   return { away, badge, bell: startLinkedBell(ownNode) };
 }
 
-/** @param {string} user */
+/** @type {ChatApi["getSocketAddress"]} */
 async function getSocketAddress(user, isPinned = false) {
   const query = { via: isPinned ? randomVia() : undefined };
-  const address = new URL((await requestOwnNode({ path: addressPath(user), query })).data);
+  return (await requestOwnNode({ path: addressPath(user), query })).data;
+}
+
+/** @param {string} url of a socket */
+function asStandby(url) {
+  const address = new URL(url);
   address.searchParams.set("batch", "1");
   address.searchParams.set("standby", "1");
   return address.href;
