@@ -96,7 +96,7 @@ def test_commands_use_database_created_by_up(
     with pytest.raises(SystemExit) as ended:
         main.main(["user", "list"])
     assert ended.value.code == USAGE
-    assert "run zmqchat init to create one" in capsys.readouterr().err
+    assert "for a new installation, run zmqchat init" in capsys.readouterr().err
     database = tmp_path / "here" / "zmqchat.db"
     migrate(dialect_from_url(f"sqlite:///{database}"))
     assert show()["database"] == f"sqlite:///{database}"

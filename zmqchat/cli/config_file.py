@@ -136,7 +136,8 @@ def default_config(
             return cfg
         raise click.UsageError(
             f"no --config given, no {DEFAULT_FILE} in this directory, and no {SERVICE_FILE}:"
-            f" run zmqchat init to create one, or set {NODES_VARIABLE}",
+            f" change to its folder, or set {NODES_VARIABLE}; for a new installation,"
+            " run zmqchat init",
             click.get_current_context(silent=True),
         )
     registered, name = _registered_addresses(cfg), cfg.nodes[0].name
