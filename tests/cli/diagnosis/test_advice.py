@@ -36,7 +36,7 @@ def test_a_container_is_given_no_command_of_a_host(monkeypatch):
         ("1", "join: {enabled: true, forget_after_s: 90}", "if its container was replaced.* 90 s"),
         ("1", NODES, "start its container"),
         ("1", f"{NODES}join: {{enabled: true}}", "start its container"),
-        ("", "join: {enabled: true}", "start it: systemctl start zmqchat@n1"),
+        ("", "join: {enabled: true}", "start it: `systemctl start zmqchat@n1`"),
     ],
 )
 def test_only_a_joined_container_may_be_gone_for_good(

@@ -88,7 +88,7 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     open_file, silent = found["wrong"]
     assert open_file.startswith(f"secrets: {tmp_path}/shop.secret is accessible to all accounts")
     assert silent == "cluster: n1 is not responding: timed out after 2 s"
-    assert any("nodes.yaml: zmqchat node --name n1" in one for one in found["advice"])
+    assert any("nodes.yaml: `zmqchat node --name n1`" in one for one in found["advice"])
     other = "configuration: n2 is running with a different configuration: mesh"
     assert other in found["doubtful"]
 

@@ -82,7 +82,7 @@ def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
         headings = [line for line in lines if not line.startswith("  ")]
         assert headings[: len(first)] == first
         assert lines[1].startswith("  for customers: they move to another node")
-        assert lines[2].endswith("nodes.yaml: zmqchat node --name n4")
+        assert lines[2].endswith("nodes.yaml: `zmqchat node --name n4`")
         assert first[0].startswith("! n4 is not responding: timed out after")
         text = "\n".join(first)
         assert "forwarder f2 is not connected to n1, n2, n3" in text

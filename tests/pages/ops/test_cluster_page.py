@@ -42,6 +42,7 @@ def test_admin_monitors_the_cluster(windows, start_cluster):
     nodes = page.get_by_role("region", name="Nodes")
     expect(nodes.get_by_role("row", name="n3").get_by_role("cell").first).to_have_text("silent")
     expect(page.locator("#troubles")).to_contain_text("What to do: start it: systemctl start")
+    expect(page.locator("#troubles code").first).to_have_text("systemctl start zmqchat@n3")
     silent_since = nodes.get_by_role("row", name="n3").get_by_role("cell").nth(2)
     expect(silent_since).to_have_text(re.compile(r"\d:\d\d"))
     is_accessible(page)
@@ -85,6 +86,21 @@ def test_socket_moves_to_another_node(windows, start_cluster):
     staff.cluster.kill("n1")
     expect(node).to_have_text("n2")
     expect(page.locator("#disconnected")).to_be_empty()
+    expect(page.locator("#nodes").get_by_role("link")).to_have_attribute(
+        "href", f"{staff.urls[1]}/ops"
+    )
+
+
+def test_report_of_a_stop_ends_when_the_node_is_back(windows, start_cluster):
+    staff = start_cluster(2)
+    windows.expect_outage()
+    page = staff.page(windows, staff.hire("Cleo", role=Role.ADMIN), "/ops")
+    page.get_by_role("button", name="Stop: n2").click()
+    page.get_by_role("dialog").get_by_role("button", name="Stop").click()
+    expect(page.locator("#done")).to_contain_text("n2 sends its clients elsewhere")
+    staff.cluster.processes["n2"].wait()
+    staff.cluster.start("n2")
+    expect(page.locator("#done")).to_be_empty()
 
 
 def change_status(page: Page, change: Callable[[dict[str, Any]], None]) -> None:

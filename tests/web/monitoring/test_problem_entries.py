@@ -47,6 +47,7 @@ def test_every_kind_of_problem_has_an_entry():
     for entry in (*CLUSTER.values(), *SERVICES.values()):
         assert entry.impact
         assert entry.advise("n1")
+        assert entry.advise("n1").count("`") % 2 == 0
         assert entry.short in read_catalogue("en", "server")
 
 
@@ -111,5 +112,5 @@ def test_a_low_disk_names_its_folder_its_goal_and_a_complete_command(tmp_path):
         disk = DiskSpace(0, 10**8, warning, tmp_path)
         goal = disk.warning_bytes // 10**6
         assert f"MB free in {tmp_path} (the warning ends at {goal} MB)" in disk.problem
-    options = re.search("zmqchat purge (.+)", DISK.advise())[1].split()
+    options = re.search("`zmqchat purge (.+)`", DISK.advise())[1].split()
     assert all(set(one.opts) & set(options) for one in purge.params if one.required)

@@ -85,6 +85,8 @@ let queueStats = null;
 /** @type {Date | null} */
 let loadedAt = null;
 let isStale = false;
+/** @type {NodeReport | null | undefined} the node that the result line is about */
+let drained = null;
 /** @type {Parameters<typeof showOutage>[0]} */
 let outage = null;
 let staleTimer = setTimeout(explainOutage, STALE_MS); // without a database, the sign-in check waits
@@ -245,7 +247,7 @@ function showTableHeaders() {
  * @param {() => void} onClick
  */
 function makeRow(name, cellCount, onClick) {
-  const header = make("th", "", make("bdi", "", name));
+  const header = make("th", "", make("a", "", make("bdi", "", name)));
   header.scope = "row";
   const button = make("button", "light");
   button.type = "button";
@@ -277,7 +279,7 @@ function fillRow(row, columns, texts, buttonText, label) {
  * @param {HTMLElement} row
  * @param {NodeReport} report
  */
-function updateNode(row, { name, since, silentSince, status }) {
+function updateNode(row, { name, url, since, silentSince, status }) {
   const started = since ? formatAge(since) : "–";
   const fellSilent = silentSince ? formatFullTime(new Date(silentSince)) : estimateSilence(name, since);
   const state = status?.database ? "ops.database_problem" : STATE_KEYS[status?.state ?? ""];
@@ -298,6 +300,14 @@ function updateNode(row, { name, since, silentSince, status }) {
   row.classList.toggle("failing", status === null || Boolean(status.database));
   fillRow(row, NODE_COLUMNS, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
   if (status === null) /** @type {HTMLElement} */ (row.querySelector("button")).hidden = true;
+  // A reload fails while the page's own node is down, so the name leads to another node's page.
+  const link = /** @type {HTMLElement} */ (row.querySelector("a"));
+  if (status && !isStale && new URL(url).origin !== location.origin) link.setAttribute("href", new URL("/ops", url).href);
+  else link.removeAttribute("href");
+  if (drained?.name === name && drained.since !== since && status) {
+    drained = null;
+    setText(resultLabel, ""); // the node has started again
+  }
 }
 
 /**
@@ -355,6 +365,7 @@ async function kick(user) {
 /** @param {string} node */
 async function drain(node) {
   await confirmAndRun(t("ops.drain_question", { node }), t("ops.drain"), async () => {
+    drained = status?.nodes.find(({ name }) => name === node);
     return t("ops.drained", { node: await cluster.drain(node) });
   });
 }

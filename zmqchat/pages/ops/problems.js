@@ -119,11 +119,15 @@ function updateRow(row, { title, effects = "", impact = "", advice = "", url = "
 /**
  * @param {HTMLElement} line
  * @param {string} label
- * @param {string} text
+ * @param {string} text in which backticks enclose a command
  */
 function fillLine(line, label, text) {
   const [name, value] = /** @type {HTMLElement[]} */ ([...line.children]);
   setText(name, label);
-  setText(value, text);
+  if (value.textContent !== text.replaceAll("`", "")) {
+    // Unchanged text stays in place, so that a command stays selected.
+    const parts = text.split("`").map((part, index) => (index % 2 ? make("code", "", part) : part));
+    value.replaceChildren(...parts);
+  }
   line.hidden = !text;
 }

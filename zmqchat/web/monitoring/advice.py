@@ -30,24 +30,24 @@ class Advice(NamedTuple):
 
 
 START_NODE = Advice(
-    "start it: systemctl start zmqchat@{0}, or without systemd, in the folder of nodes.yaml:"
-    " zmqchat node --name {0}. If it is running, check its log and whether its url or internal_url"
-    " is reachable",
+    "start it: `systemctl start zmqchat@{0}`, or without systemd, in the folder of nodes.yaml:"
+    " `zmqchat node --name {0}`. If it is running, check its log and whether its url or"
+    " internal_url is reachable",
     "start its container; if that is running, check its log and whether this container reaches it",
 )
 RESTART_HUNG_NODE = Advice(
-    "check its machine and network. If these work, the process is hung; systemd and zmqchat up"
-    " restart it after 20 s. Without them, find it with pgrep -af zmqchat, end it with kill -9, and"
-    " run in the folder of nodes.yaml: zmqchat node --name {0}",
+    "check its machine and network. If these work, the process is hung; systemd and `zmqchat up`"
+    " restart it after 20 s. Without them, find it with `pgrep -af zmqchat`, end it with `kill -9`,"
+    " and run in the folder of nodes.yaml: `zmqchat node --name {0}`",
     "check its machine and network. If the process is hung, restart its container",
 )
 RENAME_NODE = Advice(
-    "give every node a unique name: zmqchat node --name; only one machine may run {0}",
+    "give every node a unique name: `zmqchat node --name`; only one machine may run {0}",
     "stop the old container of {0} before its successor starts (Kubernetes: strategy Recreate),"
     " or give every container its own ZMQCHAT_NODE or host name",
 )
 START_FORWARDER = Advice(
-    "start or restart it: zmqchat forwarder --name {0}; if it is running, compare its ready line"
+    "start or restart it: `zmqchat forwarder --name {0}`; if it is running, compare its ready line"
     " with this address, and check the firewall",
     "start or restart its container; if that is running, compare its ready line with this address,"
     " and check the network between the containers",
@@ -73,11 +73,11 @@ FIND_SQLITE_FILE = Advice(
 CHECK_SQLITE_FILE = (
     "check that the SQLite file is in its place, writable, and on a disk with free space. If it is"
     " gone, leave the nodes running, since they save a copy. To see the cause, run on the node's"
-    " machine: zmqchat doctor"
+    " machine: `zmqchat doctor`"
 )
 UNLOCK_SQLITE_FILE = (
     "another process holds the write lock of the SQLite file, such as an sqlite3 shell, a backup"
-    " program or a frozen node. Find it on the database's machine: lslocks | grep WRITE lists it"
+    " program or a frozen node. Find it on the database's machine: `lslocks | grep WRITE` lists it"
     " with a path that ends in -shm. Let it finish, or end it. The nodes then continue by"
     " themselves; delete no file"
 )
@@ -126,7 +126,7 @@ _BY_DATABASE_ERROR: dict[str, str | Advice] = {
     r"\(1044\)": GRANT_DATABASE,
     r"\(114[23]\)": _GRANT_PRIVILEGES,
     r"\(1130\)": "create the account for this machine's address on the server",
-    r"\(1129\)": "unblock this machine on the server: mysqladmin flush-hosts",
+    r"\(1129\)": "unblock this machine on the server: `mysqladmin flush-hosts`",
     r"\((1820|1862)\)": "the password has expired: set a new one on the server with ALTER USER,"
     " and in ZMQCHAT_DB_PASSWORD",
     r"\((1040|1203|1226)\)": "raise the limit of the server or the account, or stop other programs"
@@ -148,7 +148,7 @@ _BY_NODE_DATABASE_ERROR = {
     "(1044)": _GRANT_PRIVILEGES,
     "(1142)": _GRANT_PRIVILEGES,
     "cannot load the TLS files": "make the TLS files that the error names readable for {}",
-    CONNECTIONS_FAIL: "before the open connections end, run zmqchat db status on the machine of {}",
+    CONNECTIONS_FAIL: "before the open connections end, run `zmqchat db status` on {}'s machine",
 }
 
 

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 class Entry(NamedTuple):
-    """The explanation of a problem. In ``advice``, ``{0}`` is the name of its subject."""
+    """The explanation of a problem.
+
+    In ``advice``, ``{0}`` is the name of its subject, and backticks enclose a command.
+    """
 
     impact: str
     advice: str | Advice
@@ -56,8 +59,8 @@ _CHECK_MAIL_SERVER = (
     " a test shows the result at once"
 )
 _DAILY_BACKUP = (
-    "check that zmqchat daily-backup is running, and read its log; with Compose:"
-    " docker compose up --detach backup; docker compose logs backup"
+    "check that `zmqchat daily-backup` is running, and read its log; with Compose:"
+    " `docker compose up --detach backup`; `docker compose logs backup`"
 )
 
 # By `ProblemKind`. The kind "receiver" stands for all of `SERVICES`.
@@ -65,7 +68,7 @@ CLUSTER = {
     "database": Entry(
         _NO_DATABASE,
         "start the database server if it is down, and check the network to it; the nodes reconnect"
-        " by themselves. For any other cause, run on the node's machine: zmqchat doctor",
+        " by themselves. For any other cause, run on the node's machine: `zmqchat doctor`",
         text="{subject} has a database problem: {detail}",
     ),
     "silent": Entry(_NODE_DOWN, remedies.START_NODE, text="{subject} is not responding: {detail}"),
@@ -77,10 +80,13 @@ CLUSTER = {
     "forwarder": Entry(
         _DELAYED,
         Advice(
-            "if it is down, start it: zmqchat forwarder --name {0}; otherwise check those nodes'"
-            " mesh keys, their entry for {0}, and the firewall",
-            "if it is down, start its container; otherwise check those nodes' mesh keys, their"
-            " entry for {0}, and the firewall",
+            "start or restart it: `systemctl restart zmqchat-forwarder@{0}`, or without systemd, in"
+            " the folder of nodes.yaml: `zmqchat forwarder --name {0}`. If its port is in use, it"
+            " may be hung: find it with `pgrep -af zmqchat`, and end it with `kill -9` first. If a"
+            " restart does not help, check those nodes' mesh keys, their entry for {0}, and the"
+            " firewall",
+            "start or restart its container. If that does not help, check those nodes' mesh keys,"
+            " their entry for {0}, and the firewall",
         ),
         text="forwarder {subject} is not connected to {detail}",
     ),
@@ -130,7 +136,7 @@ CLUSTER = {
     ),
     "certificate": Entry(
         _CERTIFICATE,
-        "renew it with zmqchat certificate renew, or replace tls.cert and send the nodes SIGHUP;"
+        "renew it with `zmqchat certificate renew`, or replace tls.cert and send the nodes SIGHUP;"
         " see docs/operators/https.md",
         short="problem.tls_remedy",
         text="{subject} has a certificate problem: {detail}",
@@ -163,8 +169,8 @@ CLUSTER = {
     ),
     "config": Entry(
         "the chat may behave differently from node to node",
-        "compare that section in zmqchat config show on the machines; it includes variables and the"
-        " mesh keys' fingerprints. Correct the wrong one, then restart its node",
+        "compare that section in `zmqchat config show` on the machines; it includes variables and"
+        " the mesh keys' fingerprints. Correct the wrong one, then restart its node",
         text="{subject} is configured differently from the other nodes: {detail}",
     ),
 }
@@ -173,9 +179,9 @@ CLUSTER = {
 ADVICE_BY_REASON: dict[str, str | Advice] = {
     # The kernel still accepts connections for a hung process, so its requests time out.
     "timeout": remedies.RESTART_HUNG_NODE,
-    "other_database": "compare the key database in zmqchat config show on both machines, then"
+    "other_database": "compare the key database in `zmqchat config show` on both machines, then"
     f" restart {{0}}. Machines cannot share an SQLite file; see {GUIDE}",
-    "unregistered": "run zmqchat db status on the machine of {0}, and check its network",
+    "unregistered": "run `zmqchat db status` on the machine of {0}, and check its network",
     "wrong_node": "give {0} an address at which the other nodes reach it, then restart it",
     "loopback_mesh": "set each node's mesh to its machine's address in the network, then restart"
     f" the nodes; see {GUIDE}",
@@ -184,16 +190,17 @@ ADVICE_BY_REASON: dict[str, str | Advice] = {
 DISK = Entry(
     "files are refused when space is low, and messages too once the disk is full",
     "enlarge the disk, or free up space on it, but delete none of the database's files. No restart"
-    " is needed. If the database itself takes the space (see zmqchat db status), make a little room"
-    " first, then delete old attachments: zmqchat purge --files-only --older-than 365d",
+    " is needed. If the database itself takes the space (see `zmqchat db status`), make a little"
+    " room first, then delete old attachments: `zmqchat purge --files-only --older-than 365d`",
     short="problem.disk_remedy",
 )
 FULL_DISK = DISK._replace(impact="their messages wait until there is room, and files are refused")
 REPLACED_FILE = Entry(
     "they cannot send messages until the nodes have a database again",
     "leave the nodes running until their log says that the data was saved in a copy, rescued-….db."
-    " Then stop them, move the database's own files aside, run zmqchat restore with the copy in"
-    " which zmqchat verify counts the most messages, start them, and run zmqchat confirm-restore;"
+    " Then stop them, move the database's own files aside, run `zmqchat restore` with the copy in"
+    " which `zmqchat verify` counts the most messages, start them, and run"
+    " `zmqchat confirm-restore`;"
     f" {REPLACED_ADVICE}",
 )
 # For the cluster page, when no node can send it a status. Its HTML has them, and is served without
@@ -201,16 +208,16 @@ REPLACED_FILE = Entry(
 OUTAGES = {
     "noNode": {
         "impact": "they cannot chat, unless only this browser has lost its connection",
-        "advice": "check this browser's network. Then run zmqchat status on the server, and start"
-        " each node that is down: systemctl start zmqchat@NAME, or without systemd, in the"
-        " folder of nodes.yaml: zmqchat node --name NAME. With containers, start them, and read"
+        "advice": "check this browser's network. Then run `zmqchat status` on the server, and start"
+        " each node that is down: `systemctl start zmqchat@NAME`, or without systemd, in the"
+        " folder of nodes.yaml: `zmqchat node --name NAME`. With containers, start them, and read"
         " their logs",
     },
     "noDatabase": {
         "impact": _NO_DATABASE,
         "advice": "leave the nodes running. With a database server, start it if it is down, and"
         " check the network to it. With SQLite, check that the file is in its place, writable, and"
-        " on a disk with free space. To see the cause, run on the node's machine: zmqchat doctor",
+        " on a disk with free space. To see the cause, run on the node's machine: `zmqchat doctor`",
     },
 }
 
@@ -248,7 +255,7 @@ SERVICES = {
     "group_chat": _in_settings(_ALERTS_WAIT, "check its address, then send a test", "alerts"),
     "sso": _in_settings(
         "they may wait longer, since agents cannot sign in with it",
-        "check the identity provider, then test it, and sign in with it; zmqchat user link NAME"
+        "check the identity provider, then test it, and sign in with it; `zmqchat user link NAME`"
         " signs a user in without it",
         "sign-in",
     ),
@@ -268,12 +275,12 @@ SERVICES = {
     ),
     "model": Entry(
         "suggested answers fit less well, since the node finds them by words",
-        "run zmqchat model download on that node's machine, which also replaces a damaged file",
+        "run `zmqchat model download` on that node's machine, which also replaces a damaged file",
     ),
     "certificate": Entry(
         _CERTIFICATE,
         "check that the domain points to the server and that port 80 is open, then run there:"
-        " zmqchat certificate renew",
+        " `zmqchat certificate renew`",
         short="problem.certificate_remedy",
     ),
     "tls": CLUSTER["certificate"],
@@ -283,8 +290,8 @@ SERVICES = {
     ),
     "database": Entry(
         "their latest messages may be gone, and erased customers may be back",
-        "repeat the erasures and the changes of access since that time, then run: zmqchat db"
-        ' dismiss-loss; see "After a loss" in docs/operators/replicas.md',
+        "repeat the erasures and the changes of access since that time, then run:"
+        ' `zmqchat db dismiss-loss`; see "After a loss" in docs/operators/replicas.md',
         short="problem.database_remedy",
     ),
     "date": Entry(_NONE, 'see "A wrong date" in docs/operators/troubleshooting.md'),
@@ -297,13 +304,13 @@ SERVICES = {
     "backup": Entry(
         _NO_BACKUP,
         Advice(
-            "make one now, which shows any error: zmqchat server backup; check the nightly ones:"
-            " systemctl status zmqchat-backup.timer zmqchat-backup",
+            "make one now, which shows any error: `zmqchat server backup`; check the nightly ones:"
+            " `systemctl status zmqchat-backup.timer zmqchat-backup`",
             _DAILY_BACKUP,
         ),
         short="problem.backup_remedy",
     ),
-    "file_store": Entry("older files may not open", "run zmqchat files check"),
+    "file_store": Entry("older files may not open", "run `zmqchat files check`"),
     "moved_files": Entry(
         "some older files do not open", 'see "Recover a lost bucket" in docs/operators/backup.md'
     ),
@@ -313,15 +320,15 @@ SERVICES = {
     "machine": Entry(_NODE_DOWN, remedies.START_NODE),
 }
 DAILY_BACKUP = Entry(_NO_BACKUP, _DAILY_BACKUP, short="problem.backup_files_remedy")
-_NEWER_SERVICE = Entry("unknown to this version", "run zmqchat doctor on an upgraded node")
+_NEWER_SERVICE = Entry("unknown to this version", "run `zmqchat doctor` on an upgraded node")
 
 # By `CauseCode`: what differs from the service's entry.
 _BY_CAUSE: dict[str, dict[str, Any]] = {
     "sign_in_refused": {
-        "advice": "the mail server refuses the sign-in: enter the current user name and password,"
-        " or sign in again, then send a test. Some providers require an app password. If the field"
-        ' says "Set on the server", correct the password_file that nodes.yaml names instead, and'
-        " restart the nodes"
+        "advice": "the mail server refuses the sign-in. If nodes.yaml names a password_file for it,"
+        " correct that file, and restart the nodes one at a time. Otherwise, change the user name"
+        " and password in the settings, or sign in again, then send a test. Some providers require"
+        " an app password"
     },
     "sending_limit": {
         "impact": "e-mails to them wait for up to a day, and are sent once the limit ends, answers"
