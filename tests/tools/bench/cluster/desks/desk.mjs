@@ -11,6 +11,7 @@ const QUIET_MS = 100;
 const UNATTENDED_RENDER_MS = 2000;
 const ATTENDED_S = 2; // after the agent's last step
 const SETUP_GAP_S = 3; // the setup is over once no desk has opened for this long
+const INPUT_MS = 60_000; // without input, all agents would go away together after ten minutes
 
 // All desks share the downloads and the compiled code.
 const cache = new Map();
@@ -71,6 +72,7 @@ export class Desk {
     lastStartAt = now();
     this.#lastStepAt = now();
     this.#components.renderPace.request();
+    setInterval(() => fire(this.#document.body, "wheel"), INPUT_MS).unref();
     await this.settle();
   }
 
