@@ -130,6 +130,7 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
     "installations": partial(cluster, ("installations",)),
+    "teams": partial(cluster, ("teams",)),
     "distance": partial(cluster, ("distance",)),
     "further-loads": partial(cluster, ("messages", "views")),
     "failovers": failovers,

@@ -215,7 +215,10 @@ class ClusterBench:
         await self._measure(loads)
 
     async def _installations(self) -> None:
-        """Each differs from the previous one in one respect. The history grows with the teams."""
+        """Each differs from the previous one in one respect. The history grows with the teams.
+
+        `_teams` continues the series. Its 500 idle desks would saturate two slow cores here.
+        """
         plan, mail = self._plan, self._start_mail()
         two_teams = plan.in_teams(2)
         loads = []
@@ -224,8 +227,6 @@ class ClusterBench:
             ("one_queue", two_teams._replace(nodes=1, teams=1), True),
             ("teams_sqlite", two_teams._replace(nodes=1), True),
             ("teams_mariadb", two_teams._replace(nodes=1), False),
-            ("teams_small", two_teams, False),
-            ("teams_large", plan.in_teams(plan.teams), False),
         ):
             started = await self._start(shape, [CHECKOUT], mail, on_sqlite=on_sqlite)
             loads += self._conversations(name, started)
