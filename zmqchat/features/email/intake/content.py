@@ -22,6 +22,7 @@ from zmqchat.features.email.reading.mail import Mail, MailFile, MailKind
 from zmqchat.features.email.text.html import split_hidden
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import ProgramRefused
+from zmqchat.protocol.labels import is_person_label
 from zmqchat.protocol.names import is_blank, one_line
 from zmqchat.store.cases.thanks import is_thanks
 from zmqchat.store.channels.incoming import describe_missing_file, split_into_messages
@@ -49,6 +50,7 @@ class Content:
     refused: list[RefusedFile] = dataclasses.field(default_factory=list)
     repeated: dict[str, RepeatedPicture] = dataclasses.field(default_factory=dict)  # by hash
     is_thanks: bool = False  # the text needs no answer
+    wants_person: bool = False
     uploader: str = ""  # of the files
     heading: str = ""  # the lines before the text that name its sender and subject
     presentation: Presentation = dataclasses.field(default_factory=Presentation)
@@ -105,6 +107,8 @@ def make_content(
     pieces = split_into_messages(heading + text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     content.is_thanks = says_thanks
+    # The first call reads all language files, which must not happen under the write lock.
+    content.wants_person = any(map(is_person_label, mail.text.splitlines()))
     content.heading = f"{heading}{mail.subject}\n\n" if has_new_subject else heading
     if next(pieces, None):
         content.parts.append(TEXT_CONTINUES)

@@ -25,7 +25,6 @@ from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
 from zmqchat.features.persons import links
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
-from zmqchat.protocol.labels import is_person_label
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import closing, separate_replies, wait_marks
@@ -177,7 +176,7 @@ def _make_drafts(
     )
     drafts = incoming.to_drafts(config.support.account)
     drafts[0] = replace(drafts[0], first_message=arrival.to_first_message()._replace(fields=fields))
-    if not placement.answer and any(map(is_person_label, arrival.mail.text.splitlines())):
+    if content.wants_person and not placement.answer:
         drafts = [one if one.file else replace(one, wants_person=True) for one in drafts]
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
