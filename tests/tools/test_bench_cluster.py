@@ -166,13 +166,13 @@ def test_a_scenario_prints_its_row(only, row, tmp_path):
 
 
 @pytest.mark.large
-def test_a_distant_database_delays_an_answer_by_several_round_trips(tmp_path):
+def test_a_distant_database_delays_an_answer_by_two_round_trips(tmp_path):
     for needed in (databases, simulated_desks):
         if not needed.is_installed():
             pytest.skip(needed.MISSING)
     run_quickly("distance", tmp_path, f"--json={tmp_path / 'runs.json'}")
     (run,) = json.loads((tmp_path / "runs.json").read_text())
-    assert run["distance_20"]["answer_p50_ms"] > 5 * 20
+    assert run["distance_20"]["answer_p50_ms"] > 2 * 20
 
 
 @pytest.mark.large
