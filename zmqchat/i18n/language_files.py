@@ -88,6 +88,17 @@ def read_table(
     return phrases
 
 
+def read_phrase(file: Path, key: str) -> str | None:
+    """Return one text without parsing its table; None if it is missing, or not on one line."""
+    pattern = rf"""\n[ \t]*["']{re.escape(key)}["'][ \t]*=.*"""
+    try:
+        line = re.search(pattern, _read_text(file))
+        phrase = line and _parse(line[0])[key]
+    except OSError, ValueError, KeyError:  # `read_table` reports the mistake
+        return None
+    return phrase if isinstance(phrase, str) else None
+
+
 def _phrase_problem(phrase: Any, original: Phrase | None) -> str | None:
     forms = phrase if isinstance(phrase, dict) else {"other": phrase}
     if "other" not in forms or not all(isinstance(form, str) for form in forms.values()):

@@ -2,7 +2,8 @@
 
 import functools
 
-from zmqchat.i18n.catalogues import cleared_with_languages, languages, read_catalogue
+from zmqchat.i18n.catalogues import cleared_with_languages, list_language_files
+from zmqchat.i18n.language_files import read_phrase
 from zmqchat.protocol.buttons import MAX_LABEL_CHARS
 
 _PUNCTUATION = " \t\r\n\xa0\u202f.!。！\"'“”„«»「」"
@@ -33,4 +34,6 @@ def _fold(text: str) -> str:
 @cleared_with_languages
 @functools.cache
 def _list_labels(key: str) -> frozenset[str]:
-    return frozenset(_fold(str(read_catalogue(tag, "common")[key])) for tag in languages())
+    """The first call may hold the write lock or the event loop, so it parses no catalogue."""
+    phrases = (read_phrase(file, key) for file in list_language_files().values())
+    return frozenset(map(_fold, filter(None, phrases)))

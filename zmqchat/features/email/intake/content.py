@@ -107,7 +107,6 @@ def make_content(
     pieces = split_into_messages(heading + text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     content.is_thanks = says_thanks
-    # The first call reads all language files, which must not happen under the write lock.
     content.wants_person = any(map(is_person_label, mail.text.splitlines()))
     content.heading = f"{heading}{mail.subject}\n\n" if has_new_subject else heading
     if next(pieces, None):
