@@ -110,6 +110,19 @@ def test_the_question_for_an_address_follows_the_offer(windows, shop):
     expect(offer).to_be_hidden()
 
 
+def test_a_slow_offer_still_comes_before_the_address(windows, shop):
+    page = windows.page(f"{shop.urls[0]}/?site=shop", prepare=lambda page: page.clock.install())
+    address = page.locator("#address")
+    page.route("**/articles/offer?*", lambda _route: None)  # holds the request
+    CustomerPage(page).say(QUESTION)
+    expect(address).to_be_visible()
+    page.clock.run_for(1100)
+    assert not address.evaluate("field => field === document.activeElement")
+    page.unroute("**/articles/offer?*")
+    press(page, "None of these")
+    expect(address).to_be_focused()
+
+
 def test_a_shop_without_articles_requests_none(windows, start_cluster):
     staff = start_cluster(own_argv=with_patience(feature, "_CHECK_TIMEOUT_S"))
     requests = []

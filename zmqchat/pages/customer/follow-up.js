@@ -327,7 +327,7 @@ export class FollowUp {
     for (const [id, isShown] of Object.entries(parts)) byId(id, HTMLElement).hidden = !isShown;
     if (isAsking && !this.#form.isOpen && !this.#isEditing) this.#startAsking();
     this.#form.toggle(isAsking);
-    if (isAsking && !isHeld && this.#isFocusDue && !this.#options.offer.isOpen) this.#focusSoon();
+    if (isAsking && !isHeld && this.#isFocusDue && !this.#options.offer.comesFirst) this.#focusSoon();
     if (hadFocus && !isAsking) this.#recoverFocus(isThanked);
   }
 
@@ -340,7 +340,7 @@ export class FollowUp {
   #focusSoon() {
     this.#isFocusDue = false;
     setTimeout(() => {
-      this.#isFocusDue = this.#options.offer.isOpen;
+      this.#isFocusDue = this.#options.offer.comesFirst;
       if (this.#isFocusDue) return;
       const { composer } = this.#options.chat;
       const focused = document.activeElement;

@@ -25,6 +25,7 @@ export class ArticleOffer {
   #helpful = [];
   #questionsKey = ""; // identifies the unanswered messages and their texts
   #requestedKey = "";
+  #pendingLoads = 0;
 
   /**
    * @param {object} options
@@ -43,9 +44,9 @@ export class ArticleOffer {
     byId("log", HTMLElement).append(this.#root);
   }
 
-  /** Whether the customer has articles to choose from. */
-  get isOpen() {
-    return this.#offer !== null;
+  /** Whether the question for an address must not take the focus: articles may come, are there, or have helped. */
+  get comesFirst() {
+    return this.#pendingLoads > 0 || this.#offer !== null || this.#thanks === "offer.solved";
   }
 
   /** Call this before each render of the conversation. */
@@ -70,10 +71,11 @@ export class ArticleOffer {
 
   /** @param {string} key */
   async #load(key) {
+    this.#pendingLoads += 1;
     const offer = await this.#options.requests.offer().catch(rethrowUnexpected);
-    if (key !== this.#questionsKey || key !== this.#requestedKey) return;
+    this.#pendingLoads -= 1;
     const isDue = offer && offer.articles.length > 0 && offer.waitingSince !== tabStorage.get(FINISHED_KEY);
-    this.#offer = isDue ? offer : null;
+    if (key === this.#questionsKey && key === this.#requestedKey) this.#offer = isDue ? offer : null;
     this.#options.chat.extraRowsChanged();
   }
 
