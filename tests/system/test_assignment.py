@@ -15,7 +15,6 @@ from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from tests.system.support_day import DAY_S, REACTION_S, Agent, Customer
 from zmqchat.config import Node, Routing, TeamConfig
-from zmqchat.features.assignment.queue_position import QueuePositions
 from zmqchat.protocol.cases import AssignmentReason
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store.accounts import accounts
@@ -168,7 +167,7 @@ async def test_queue_positions(tmp_path):
     async def expect(*positions):
         for admin in nodes:
             await admin.settings.reload()
-            await admin.node.services.component(QueuePositions).refresh()
+            await admin.node.jobs.run("read the queue")
         await until("queue positions", lambda: received() == list(positions), received)
 
     async with two_nodes(tmp_path) as nodes:
