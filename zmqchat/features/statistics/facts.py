@@ -6,6 +6,7 @@ All figures count these *facts*, and the lists show them, so the page, the API a
 import dataclasses
 import datetime
 import enum
+import functools
 import itertools
 import math
 import operator
@@ -77,6 +78,10 @@ _KIND_OF_OUTCOME = {
     BotOutcome.HANDED_OVER: FactKind.BOT_HANDED_OVER,
 }
 _BOT_TOPICS = frozenset(_KIND_OF_OUTCOME.values())
+_PAST = (  # in the order of reading
+    *(FactKind.ANSWERED, FactKind.UNANSWERED, FactKind.HELPED),
+    *(FactKind.GOOD, FactKind.BAD, FactKind.TOPIC),
+)
 _WITH_DURATION = TIMED | {FactKind.TOPIC}
 _LOCATE = operator.attrgetter("conversation", "at")
 _KINDS = {int(kind): kind for kind in FactKind}
@@ -273,45 +278,55 @@ def _may_begin_before(since: Any, ms: int) -> Any:
     return (since < ms) | wait_marks.has_any((mark.since == since) & (mark.start < ms))
 
 
+@functools.lru_cache(maxsize=256)
+def _prepare_past(
+    kind: FactKind, scope: ReportScope, began_before: int | None
+) -> PreparedQuery[[int, int]]:
+    """Prepare the query for one of `_PAST`. In a small shop, that takes longer than running it."""
+    wait, entry = EndedWaitTable, CaseEntryTable
+    row_id, since, condition = wait.id, wait.since, SQL("1 = 1")
+    match kind:
+        case FactKind.ANSWERED:
+            source, condition = sources.ended_waits(), fn.COALESCE(wait.agent, "") != ""
+        case FactKind.UNANSWERED:
+            source = sources.unanswered_waits()
+        case FactKind.HELPED:
+            source = sources.helped_waits()
+        case FactKind.TOPIC:
+            source = sources.closed_topics()
+            row_id, since = TopicTable.id, sources.first_question_time()
+        case _:
+            source, row_id, since = sources.ratings(), entry.id, entry.create_time
+            rating = Rating.GOOD if kind is FactKind.GOOD else Rating.BAD
+            condition = fn.COALESCE(entry.kind, "") == str(rating)
+    query = _select(source, scope, kind, row_id, since).where(condition)
+    if began_before is not None:
+        query = query.where(_may_begin_before(since, began_before))
+    return _prepare_range(query, source.timestamp)
+
+
 def _read_stored(
     database: Database,
     period: Period,
     kinds: Collection[FactKind],
     began_before: int | None,
 ) -> Iterator[list[Fact]]:
-    days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
-    answers, ratings = sources.ended_waits(), sources.ratings()
-    kind = fn.COALESCE(entry.kind, "")
-    is_answered = fn.COALESCE(wait.agent, "") != ""
-    past = {
-        FactKind.ANSWERED: (answers, wait.id, wait.since, is_answered),
-        FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, SQL("1 = 1")),
-        FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
-        FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),
-        FactKind.BAD: (ratings, entry.id, entry.create_time, kind == str(Rating.BAD)),
-        FactKind.TOPIC: (
-            sources.closed_topics(),
-            TopicTable.id,
-            sources.first_question_time(),
-            SQL("1 = 1"),
-        ),
-    }
+    days, scope = period.days, period.scope
+    if scope.teams is not None:
+        scope = scope._replace(teams=frozenset(scope.teams))  # hashable
     rules_at = past_rules.read(database, period.deadlines)
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
-    for fact_kind, (source, row_id, since, condition) in past.items():
-        if fact_kind in kinds:
-            query = _select(source, period, fact_kind, row_id, since).where(condition)
-            if began_before is not None:
-                query = query.where(_may_begin_before(since, began_before))
-            read_between = _prepare_range(query, source.timestamp)
-            label = period.scope.label if source.topic is None else None
-            is_rating = fact_kind in RATINGS
+    for kind in _PAST:
+        if kind in kinds:
+            read_between = _prepare_past(kind, scope, began_before)
+            label = None if kind is FactKind.TOPIC else scope.label  # its query applies the label
+            is_rating = kind in RATINGS
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
                 batch = _to_facts(read_between(database, start, end - 1), rules_at)
                 batch = keep_labelled(database, batch, label, _LOCATE, may_have_ended=is_rating)
-                if fact_kind is FactKind.UNANSWERED:
-                    batch = _apply_closers(database, batch, period.scope)
+                if kind is FactKind.UNANSWERED:
+                    batch = _apply_closers(database, batch, scope)
                 yield batch
     if not _BOT_TOPICS.isdisjoint(kinds):
         yield from _read_bot_topics(database, period, edges, rules_at)
@@ -325,12 +340,10 @@ def _read_bot_topics(
 ) -> Iterator[list[Fact]]:
     if not period.scope.per_agent or not (bots := bot_topics.list_bots(database)):
         return
-    message, entry = MessageTable, CaseEntryTable
+    message, entry, scope = MessageTable, CaseEntryTable, period.scope
     undecided = FactKind.BOT_UNCONFIRMED
-    answers = _select(
-        sources.bot_messages(bots), period, undecided, message.id, message.create_time
-    )
-    handovers = _select(sources.bot_handovers(bots), period, undecided, entry.id, entry.create_time)
+    answers = _select(sources.bot_messages(bots), scope, undecided, message.id, message.create_time)
+    handovers = _select(sources.bot_handovers(bots), scope, undecided, entry.id, entry.create_time)
     read_handovers = _prepare_range(handovers, entry.create_time)
     for start, end in itertools.pairwise(edges):
         rows = itertools.chain(
@@ -373,7 +386,7 @@ def _apply_closers(database: Database, waits: list[Fact], scope: ReportScope) ->
 
 def _read_running(database: Database, source: ReportSource, period: Period) -> list[Fact]:
     row_id = ConversationTable.id
-    query = _select(source, period, FactKind.WAITING, row_id, sources.question_time())
+    query = _select(source, period.scope, FactKind.WAITING, row_id, sources.question_time())
     running = _to_facts(fetch_rows(database, query), lambda _: period.deadlines)
     # The last message rules out thanks for most waits, without a query for each.
     last_texts = source.select(period.scope).select(row_id, sources.last_customer_text())
@@ -408,8 +421,9 @@ def _to_facts(rows: Iterable[tuple[Any, ...]], rules_at: past_rules.RulesAt) -> 
     return found
 
 
-def _select(source: ReportSource, period: Period, kind: FactKind, row_id: Any, since: Any) -> Any:
-    scope = period.scope
+def _select(
+    source: ReportSource, scope: ReportScope, kind: FactKind, row_id: Any, since: Any
+) -> Any:
     if kind is FactKind.UNANSWERED:
         scope = scope._replace(agent=None, per_agent=True)  # left to `_apply_closers`
     query = source.select(scope)
