@@ -15,6 +15,7 @@ from urllib.parse import quote
 
 from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 
+from tests.support.polling import pauses
 from tests.support.processes import PATIENCE_S
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.client.connection import Connection as WebSocket
@@ -70,23 +71,23 @@ async def until(
     within_s: float = PATIENCE_S,
 ) -> None:
     """Wait for a condition; on timeout, fail with the last state."""
-    deadline = asyncio.get_running_loop().time() + within_s
+    deadline, pauses_s = asyncio.get_running_loop().time() + within_s, pauses(0.01)
     while not condition():
         if asyncio.get_running_loop().time() > deadline:
             raise AssertionError(f"not within {within_s:g} s: {what}; last state: {state()}")
-        await asyncio.sleep(0.01)
+        await asyncio.sleep(next(pauses_s))
 
 
 async def eventually[T](read: Callable[[], Awaitable[T]], expected: object = bool) -> T:
     """Repeat a request or query until its result equals ``expected``, or passes that function."""
-    deadline = asyncio.get_running_loop().time() + PATIENCE_S
+    deadline, pauses_s = asyncio.get_running_loop().time() + PATIENCE_S, pauses(0.03)
     while True:
         found = await read()
         if expected(found) if callable(expected) else found == expected:
             return found
         if asyncio.get_running_loop().time() > deadline:
             raise AssertionError(f"not within {PATIENCE_S:g} s: {expected}; last result: {found}")
-        await asyncio.sleep(0.03)
+        await asyncio.sleep(next(pauses_s))
 
 
 class Connection:

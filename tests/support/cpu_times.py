@@ -33,18 +33,25 @@ class CpuTimes:
     """A pytest plug-in. The times travel with the reports, from the workers to the summary."""
 
     def __init__(self) -> None:
-        self._start_s = 0.0
+        self._start_s: float | None = None
+        self._is_measured = False
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_setup(self) -> None:
-        self._start_s = total_cpu_s()
+    def pytest_runtest_protocol(self, item: pytest.Item, nextitem: pytest.Item | None) -> None:
+        """Reading /proc costs more than many a test, so a file's last test gets the file's time."""
+        is_last = nextitem is None or nextitem.path != item.path
+        self._is_measured = is_last or item.config.getoption("--cpu-above") is not None
+        if self._start_s is None:
+            self._start_s = total_cpu_s()
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        # Per phase, since the total drops when a teardown leaves orphans, as a browser's does.
-        start_s, self._start_s = self._start_s, total_cpu_s()
-        report.cpu_s = max(0, self._start_s - start_s)
+        report.cpu_s = 0.0
+        if self._is_measured:
+            # Per phase, since the total drops when a teardown leaves orphans, as a browser's does.
+            start_s, self._start_s = self._start_s, total_cpu_s()
+            report.cpu_s = max(0, self._start_s - start_s)
         return report
 
     def pytest_terminal_summary(

@@ -9,13 +9,16 @@ Servers use the shipped configuration. Change only paths, addresses and sizes he
 """
 
 import abc
+import atexit
 import contextlib
+import functools
 import itertools
 import os
 import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Self
@@ -33,6 +36,7 @@ from tests.support.processes import ROOT, Process
 DOCUMENTED = ROOT / "docs" / "databases"
 PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
+_LOG_SIZE = "innodb-log-file-size=64M"
 USER = "zmqchat"
 MISSING = "mariadbd is missing"
 
@@ -223,7 +227,7 @@ class MariaServer(Server):
         text = "".join((DOCUMENTED / name).read_text() for name in self.FILES)
         path = self.folder / "my.cnf"
         # Galera would pass command-line options on to mariadb-backup, which rejects these.
-        sizes = f"[mysqld]\n{_BUFFER_POOL}\ninnodb-log-file-size=64M\n"
+        sizes = f"[mysqld]\n{_BUFFER_POOL}\n{_LOG_SIZE}\n"
         path.write_text(self._adapt(text) + sizes)
         return path
 
@@ -234,21 +238,31 @@ class MariaServer(Server):
     def install(self) -> None:
         self.folder.mkdir(parents=True, exist_ok=True)
         make_authority(self.folder, "server")
-        installed = subprocess.run(
-            [
-                INSTALLER,
-                "--no-defaults",
-                f"--datadir={self.folder / 'data'}",
-                f"--tmpdir={self.folder}",
-                "--auth-root-authentication-method=normal",
-                "--skip-test-db",
-                *mysql.AS_ROOT,
-            ],
-            check=False,
-            capture_output=True,
-            text=True,
-        )
-        assert installed.returncode == 0, installed.stdout + installed.stderr
+        shutil.copytree(_install_mariadb(), self.folder / "data")
+
+
+@functools.cache
+def _install_mariadb() -> Path:
+    """Make the empty data folder that this process's servers copy."""
+    folder = tempfile.mkdtemp(prefix="zmqchat-mariadb-")
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    installed = subprocess.run(
+        [
+            INSTALLER,
+            "--no-defaults",
+            f"--datadir={folder}/data",
+            f"--tmpdir={folder}",
+            "--auth-root-authentication-method=normal",
+            "--skip-test-db",
+            f"--{_LOG_SIZE}",
+            *mysql.AS_ROOT,
+        ],
+        check=False,
+        capture_output=True,
+        text=True,
+    )
+    assert installed.returncode == 0, installed.stdout + installed.stderr
+    return Path(folder, "data")
 
 
 class MysqlServer(Server):

@@ -10,6 +10,7 @@ import fnmatch
 
 import pytest
 
+from tests.support.polling import pauses
 from zmqchat import node
 from zmqchat.tasks import Tasks
 
@@ -53,9 +54,10 @@ async def running(*arguments, **options):
 
 
 async def finish_woken_jobs(jobs):
+    pauses_s = pauses(0.002)
     for task in jobs.tasks:
         while task._wake.is_set() and not task._one_run.locked():  # noqa: ASYNC110 - it has no event
-            await asyncio.sleep(0.002)
+            await asyncio.sleep(next(pauses_s))
         async with task._one_run:
             pass
 

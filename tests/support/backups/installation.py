@@ -4,7 +4,6 @@ import contextlib
 import os
 import secrets
 import shutil
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -13,7 +12,7 @@ import yaml
 
 from tests.support.mail_servers.shop import shop_settings
 from tests.support.ports import free_ports
-from tests.support.processes import PATIENCE_S, ZMQCHAT, Process
+from tests.support.processes import INSTALLED_ZMQCHAT, PATIENCE_S, ZMQCHAT, Process
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.restic.settings import ResticSettings, new_recovery_key
 
@@ -56,7 +55,7 @@ class FolderInstallation:
             ResticSettings(self.key).write(layout)
 
     def start(self, *arguments: object, **variables: str) -> Process:
-        argv = [sys.executable, "-m", __package__, *map(str, (self.root, *arguments))]
+        argv = [*INSTALLED_ZMQCHAT, *map(str, (self.root, *arguments))]
         path = f"{self.folder}/bin:{os.environ['PATH']}"
         return Process(self.folder / "commands.log", argv, env={"PATH": path, **variables})
 

@@ -16,6 +16,10 @@ ARGUMENTS = (
     "--in-process-gpu",
     "--process-per-site",  # new tabs use a running renderer, see `contexts`
     "--renderer-process-limit=1",  # a soft limit: it only prevents spare renderers
+    # A page lives for seconds: optimising its code costs more than it gains, and the next test
+    # needs the same bytecode. Streaming would parse a script that the renderer has cached.
+    "--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --no-script-streaming"
+    " --min-semi-space-size=16",
     "--disable-audio-output",
     "--disable-quic",
     "--no-first-run",
