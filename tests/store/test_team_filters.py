@@ -55,7 +55,7 @@ async def test_ratings_and_unanswered_waits_are_counted_by_team(db):
             await transfer(store, customer, team)
             await store.write(cases.act, customer, Close(ANNA))
             await store.write(cases.rate, customer, Rating.GOOD, "")
-        for teams, count in ((None, 3), (["sales"], 1), ([], 0)):
+        for teams, count in ((None, 3), (frozenset({"sales"}), 1), (frozenset(), 0)):
             report = await store.read(read_report, days, now_ms(), ReportScope(teams))
             assert (report.total.good, report.unanswered) == (count, count)
 

@@ -172,7 +172,8 @@ async def test_the_page_the_api_and_the_file_agree(db):
         assert figures((await store.read(overview.read, only_bot)).total) == (1, 2, 3)
         (listed,) = await list_all(store, only_bot, Selection("bot_solved"))
         assert (listed.conversation, listed.msg) == ("zoe", "Where is my tent?")
-        for scope in (ReportScope(teams={"sales"}), ReportScope(label=1), ReportScope(channel="x")):
+        sales = ReportScope(teams=frozenset({"sales"}))
+        for scope in (sales, ReportScope(label=1), ReportScope(channel="x")):
             assert await read_bot(store, dataclasses.replace(period, scope=scope)) is None
 
 

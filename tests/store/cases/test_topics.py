@@ -175,7 +175,7 @@ async def test_labels_and_ratings_stay_with_their_topic(db):
         ]
         assert await desk.count() == (1, 0, [("Delivery", 1)])
         assert await desk.count(days_later=1) == (0, 0, [])
-        assert await desk.count(teams=["sales"]) == (0, 0, [])
+        assert await desk.count(teams=frozenset({"sales"})) == (0, 0, [])
 
         await desk.store.write(labels.delete, returns.id)
         (other,) = await desk.create("Other")

@@ -284,7 +284,8 @@ def _prepare_past(
 ) -> PreparedQuery[[int, int]]:
     """Prepare the query for one of `_PAST`. In a small shop, that takes longer than running it."""
     wait, entry = EndedWaitTable, CaseEntryTable
-    row_id, since, condition = wait.id, wait.since, SQL("1 = 1")
+    row_id, since = wait.id, wait.since
+    condition: Any = SQL("1 = 1")
     match kind:
         case FactKind.ANSWERED:
             source, condition = sources.ended_waits(), fn.COALESCE(wait.agent, "") != ""
@@ -312,8 +313,6 @@ def _read_stored(
     began_before: int | None,
 ) -> Iterator[list[Fact]]:
     days, scope = period.days, period.scope
-    if scope.teams is not None:
-        scope = scope._replace(teams=frozenset(scope.teams))  # hashable
     rules_at = past_rules.read(database, period.deadlines)
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for kind in _PAST:
