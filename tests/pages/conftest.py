@@ -65,13 +65,13 @@ def node_count(request: pytest.FixtureRequest) -> int:
 @pytest.fixture
 def urls(start_cluster: Callable[..., Staff], node_count: int) -> list[str]:
     """Start nodes in open mode."""
-    return start_cluster(node_count, port_group="open", auth={"mode": "open"}).urls
+    return start_cluster(node_count, auth={"mode": "open"}).urls
 
 
 @pytest.fixture
 def staff(start_cluster: Callable[..., Staff], node_count: int) -> Staff:
     """Start nodes in accounts mode."""
-    return start_cluster(node_count, port_group="accounts")
+    return start_cluster(node_count)
 
 
 @pytest.fixture
@@ -79,7 +79,7 @@ def mailing_staff(
     mail_server: SmtpServer, start_cluster: Callable[..., Staff], tmp_path: Path
 ) -> Staff:
     """Start a node that has a mail server, and so asks customers for their address."""
-    return start_cluster(port_group="accounts", mail=mail_section(mail_server, tmp_path))
+    return start_cluster(mail=mail_section(mail_server, tmp_path))
 
 
 @pytest.fixture
@@ -98,12 +98,15 @@ def mail_server(tmp_path: Path) -> Iterator[SmtpServer]:
 def start_cluster(tmp_path: Path, windows: Windows) -> Iterator[Callable[..., Staff]]:
     """Start nodes with these keys in nodes.yaml; the default is accounts mode.
 
+    Clusters without sites share their ports, so that the browser keeps its compiled scripts.
     The windows close before the nodes stop, since open pages would log failed reconnects.
     """
     with ExitStack() as stack:
 
         def start(nodes: int = 1, **keys: Any) -> Staff:
-            keys.setdefault("auth", ACCOUNTS)
+            auth = keys.setdefault("auth", ACCOUNTS)
+            if "sites" not in auth:
+                keys.setdefault("port_group", auth["mode"])
             return Staff(stack.enter_context(ClusterProcesses(tmp_path, nodes=nodes, **keys)))
 
         yield start

@@ -21,9 +21,7 @@ HOSTILE = (
 @pytest.fixture
 def urls(start_cluster) -> list[str]:
     """Start two nodes where the desk may be open more than once."""
-    return start_cluster(
-        2, port_group="open", auth={"mode": "open"}, sessions={"agent": "many"}
-    ).urls
+    return start_cluster(2, auth={"mode": "open"}, sessions={"agent": "many"}).urls
 
 
 @pytest.fixture

@@ -34,7 +34,7 @@ LIMITS = {**NO_LIMITS, "file_bytes": 1_000_000}  # a small photo exceeds it
 
 @pytest.fixture
 def urls(start_cluster):
-    return start_cluster(port_group="open", auth={"mode": "open"}, limits=LIMITS).urls
+    return start_cluster(auth={"mode": "open"}, limits=LIMITS).urls
 
 
 class Line:

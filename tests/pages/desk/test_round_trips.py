@@ -39,7 +39,7 @@ NO_LONG_TIMERS = """() => {
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    return start_cluster(port_group="accounts", own_argv=holding_letters, **mailbox_keys(mailbox))
+    return start_cluster(own_argv=holding_letters, **mailbox_keys(mailbox))
 
 
 class Shop:

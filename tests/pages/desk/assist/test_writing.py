@@ -27,7 +27,6 @@ def model():
 @pytest.fixture
 def staff(model, mailbox, start_cluster):
     return start_cluster(
-        port_group="accounts",
         assist=model.config,
         own_argv=holding_letters,
         **mailbox_keys(mailbox),

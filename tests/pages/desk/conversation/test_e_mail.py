@@ -33,7 +33,7 @@ PER_SENDER = {"since": "2020-01-01", "conversation_per": "sender"}
 @pytest.fixture
 def staff(mailbox, start_cluster):
     mailboxes = [mailbox.settings(**PER_SENDER)]
-    return start_cluster(port_group="accounts", mailboxes=mailboxes, mail={"after_s": 1})
+    return start_cluster(mailboxes=mailboxes, mail={"after_s": 1})
 
 
 def open_desk(windows, staff, customer):

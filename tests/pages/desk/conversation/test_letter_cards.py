@@ -47,7 +47,7 @@ HAS_SETTLED = """() => [...document.querySelector("iframe").contentDocument.imag
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    return start_cluster(port_group="accounts", **mailbox_keys(mailbox))
+    return start_cluster(**mailbox_keys(mailbox))
 
 
 def with_html(mail, html):

@@ -27,7 +27,7 @@ ORDER = f"""<p>😀 Cancel the <span style="background:yellow">stove</span>, see
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    return start_cluster(port_group="accounts", **mailbox_keys(mailbox))
+    return start_cluster(**mailbox_keys(mailbox))
 
 
 def test_marks_and_pictures_stand_in_their_places(windows, staff, mailbox):

@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    return start_cluster(port_group="accounts", mail={"after_s": 1}, **mailbox_keys(mailbox))
+    return start_cluster(mail={"after_s": 1}, **mailbox_keys(mailbox))
 
 
 @pytest.fixture

@@ -23,7 +23,7 @@ SEND = "**/api/drafts/*/send"
 @pytest.fixture
 def staff(mailbox, start_cluster):
     keys = letters.mailbox_keys(mailbox, aliases=[ALIAS], signature="4 Mill Lane")
-    return start_cluster(port_group="accounts", own_argv=letters.holding_letters, **keys)
+    return start_cluster(own_argv=letters.holding_letters, **keys)
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ ASKS_BEFORE_CLOSING = """!dispatchEvent(new Event("beforeunload", { cancelable: 
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    return start_cluster(port_group="accounts", own_argv=holding_letters, **mailbox_keys(mailbox))
+    return start_cluster(own_argv=holding_letters, **mailbox_keys(mailbox))
 
 
 @pytest.fixture
