@@ -12,6 +12,7 @@ from playwright.sync_api import expect
 from tests.support.balancers import BalancedCluster, require_program
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import SECRET, Website, Widget, who
+from tests.support.browser.traffic import wait_for
 from tests.support.certificates import make_authority
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -131,6 +132,27 @@ def test_an_open_empty_widget_takes_the_customer_whom_another_place_shares(windo
     widget.sees("from the full page")
     widget.say("from the widget")
     customer.sees("from the widget")
+
+
+def test_the_full_page_finishes_sharing_before_it_adds_the_site_to_its_address(windows, shop):
+    def hold_sharing(route):
+        return held.append(route) if is_sharing(route) else route.fallback()
+
+    widget, held, loads = Widget(windows.page(shop.origin + shop.page())), [], []
+    customer = open_full_page(widget, shop)
+    customer.say("hello")
+    customer.sees("hello")
+    page = customer.page
+    page.context.clear_cookies()
+    page.route("**/api/visitor-cookie", hold_sharing)
+    page.on("request", lambda one: one.is_navigation_request() and loads.append(one.url))
+    page.goto(shop.chat, wait_until="commit")
+    wait_for(page, 1, held)
+    page.evaluate("0")  # a reload would have begun in the same task as the request
+    assert loads == [f"{shop.chat}/"]
+    held[0].fallback()
+    expect(page).to_have_url(f"{shop.chat}/?site=shop")
+    customer.sees("hello")
 
 
 def test_shutdown_before_boot_ends_the_stored_guest_though_the_tag_names_no_site(windows, shop):
