@@ -92,6 +92,15 @@ def test_migrations_run_once(dialect: Dialect) -> None:
     assert state(dialect) is SchemaState.CURRENT
 
 
+def test_scripts_that_another_process_has_run_meanwhile_are_skipped(dialect, monkeypatch):
+    """Galera's lock expires while its holder is frozen."""
+    with dialect.migration_lock() as database, database.connection_context():
+        outdated = migrate._read_progress(database, migrate.SCRIPTS)
+    assert migrate.migrate(dialect) == SCRIPTS
+    monkeypatch.setattr(migrate, "_read_progress", lambda *_: outdated)
+    assert migrate.migrate(dialect) == []
+
+
 def test_failed_migration_is_rolled_back_and_retried(dialect: Dialect, scripts: Path) -> None:
     (scripts / "9003_later.py").write_text(BROKEN)
     with pytest.raises(LookupError):
