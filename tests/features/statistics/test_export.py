@@ -78,7 +78,7 @@ async def test_export_reads_each_week_once_and_builds_each_query_once(db):
             statements = await list_statements(first)
             # Two periods, each with six kinds of facts per week, and one query for junk.
             assert len(statements) == 2 * (6 * weeks + 1)
-            assert len(set(map(id, statements))) == 2 * (6 + 1)
+            assert len(set(map(id, statements))) == 6 + 2  # the periods share those for facts
 
 
 async def test_the_edges_of_a_period(db):
