@@ -64,7 +64,7 @@ async def finish_woken_jobs(jobs):
 
 async def repeat(list_tasks):
     while True:
-        for task in list_tasks():
+        for task in list_tasks() if _patterns else ():
             if any(fnmatch.fnmatchcase(task.name, pattern) for pattern in _patterns):
                 task.run_soon()
         await asyncio.sleep(REPEAT_S)
