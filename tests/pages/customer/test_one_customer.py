@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from tests.support.balancers import BalancedCluster, require_program
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import SECRET, Website, Widget, who
-from tests.support.browser.traffic import wait_for
+from tests.support.browser.traffic import disable_timeouts, wait_for
 from tests.support.certificates import make_authority
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -144,6 +144,7 @@ def test_the_full_page_finishes_sharing_before_it_adds_the_site_to_its_address(w
     customer.sees("hello")
     page = customer.page
     page.context.clear_cookies()
+    disable_timeouts(page)
     page.route("**/api/visitor-cookie", hold_sharing)
     page.on("request", lambda one: one.is_navigation_request() and loads.append(one.url))
     page.goto(shop.chat, wait_until="commit")
