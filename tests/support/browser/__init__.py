@@ -6,20 +6,24 @@ from collections.abc import Iterator, Sequence
 
 from playwright.sync_api import Browser, BrowserType, expect, sync_playwright
 
+from tests import IS_PYTEST
 from tests.support.browser.routes import reliable_routes
 from tests.support.isolation import MACHINE_PATH, locate
 from tests.support.processes import PATIENCE_S
 
+# A test's page lives for seconds: optimising its code costs more than it gains, and the next test
+# needs the same bytecode. Streaming would parse a script that the renderer has cached.
+SHORT_LIVED_PAGES = (
+    "--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --no-script-streaming"
+    " --min-semi-space-size=16"
+)
 ARGUMENTS = (
     "--no-sandbox",
     "--disable-gpu",
     "--in-process-gpu",
     "--process-per-site",  # new tabs use a running renderer, see `contexts`
     "--renderer-process-limit=1",  # a soft limit: it only prevents spare renderers
-    # A page lives for seconds: optimising its code costs more than it gains, and the next test
-    # needs the same bytecode. Streaming would parse a script that the renderer has cached.
-    "--js-flags=--no-maglev --no-turbofan --no-flush-bytecode --no-script-streaming"
-    " --min-semi-space-size=16",
+    *([SHORT_LIVED_PAGES] if IS_PYTEST else []),
     "--disable-audio-output",
     "--disable-quic",
     "--no-first-run",
